@@ -412,7 +412,7 @@ impl Fault {
 
     /// Whether no other fault may overlap this one. With such a fault a replica may silently lose acknowledged data, so the
     /// cluster depends on the other replicas (docs/decisions/storage.md promises nothing for disks that fake syncs).
-    pub(crate) const fn wants_to_be_alone(&self) -> bool {
+    pub(crate) const fn must_run_alone(&self) -> bool {
         matches!(
             self,
             Self::LyingSync(_)

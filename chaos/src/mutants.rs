@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
-use traps::{Trap, Weather};
+use traps::{FaultScenario, Trap};
 
 /// Which bugs, and how many seeds each gets.
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ pub(crate) struct Mutants {
 }
 
 /// A seed, and the faults that it chooses from.
-type Run = (u64, Weather);
+type Run = (u64, FaultScenario);
 
 impl Mutants {
     /// The seeds for one bug, in the order in which they run.
@@ -117,7 +117,7 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
     let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);
-    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, Weather::STORM)).collect();
+    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, FaultScenario::STORM)).collect();
     control(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
@@ -178,7 +178,7 @@ async fn control(
 }
 
 fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<String> {
-    let Weather { profile, faults, seconds, all_careless } = weather;
+    let FaultScenario { profile, faults, seconds, all_careless } = weather;
     let [nodes, seed, seconds] = [nodes_of(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());
     let mut words =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();

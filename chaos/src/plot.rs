@@ -1,7 +1,7 @@
 //! Plots a run as plain SVG: confirmed writes per second, and the time span of every fault.
 
 use crate::report::came;
-use crate::run::{Course, Span};
+use crate::run::{RunTimeline, Span};
 use std::fmt::Write;
 
 const WIDTH: f64 = 1_200.0;
@@ -13,7 +13,7 @@ const TOP: f64 = 40.0;
 const STEP_NS: u64 = 250_000_000;
 
 /// Returns the SVG text.
-pub(crate) fn draw(seed: u64, course: &Course) -> String {
+pub(crate) fn draw(seed: u64, course: &RunTimeline) -> String {
     let length = course.ended_ns.saturating_sub(course.began_ns).max(1);
     let steps = usize::try_from(length / STEP_NS + 1).unwrap_or(1);
     let mut counts = vec![0_u32; steps];
@@ -91,7 +91,7 @@ mod tests {
         };
         let write = Operation::RegisterRoom { room: id(1), unit: id(2) };
         let confirmed = Outcome::Confirmed { version: 1, changed: true, index: 1 };
-        let course = Course {
+        let course = RunTimeline {
             calls: vec![call(1, Some(500_000_000), write, confirmed)],
             spans: vec![span(Fault::Kill(Whom::Leader), None), span(Fault::KillAll, Some("down"))],
             began_ns: 0,

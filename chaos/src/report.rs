@@ -3,7 +3,7 @@
 use crate::checks::Findings;
 use crate::history::{self, Call, Outcome};
 use crate::plot;
-use crate::run::{Course, Run, Span, Story, Verdict, again};
+use crate::run::{Run, RunTimeline, Span, Story, Verdict, again};
 use anyhow::Context;
 use plantao_chaos_common::ground::say;
 use serde::Serialize;
@@ -55,7 +55,7 @@ pub(crate) struct Report {
 impl Report {
     /// Builds the report of a seed that ran to its end.
     pub(crate) fn of(arguments: &Run, seed: u64, story: &Story) -> Self {
-        let Course { spans, began_ns, healed_ns, ended_ns, .. } = &story.course;
+        let RunTimeline { spans, began_ns, healed_ns, ended_ns, .. } = &story.course;
         let mut rows: Vec<u8> = came(spans).flat_map(|span| span.fault.kind().rows()).copied().collect();
         rows.sort_unstable();
         rows.dedup();
@@ -190,7 +190,7 @@ fn silence(calls: &[Call], from_ns: u64, to_ns: u64) -> u64 {
 }
 
 /// Writes `report.json`, `history.jsonl`, `faults.json` and `plot.svg` into a directory, and creates it if necessary.
-pub(crate) fn write(directory: &Path, seed: u64, report: &impl Serialize, course: &Course) -> anyhow::Result<()> {
+pub(crate) fn write(directory: &Path, seed: u64, report: &impl Serialize, course: &RunTimeline) -> anyhow::Result<()> {
     put(directory, "report.json", &serde_json::to_vec_pretty(report)?)?;
     put(directory, "faults.json", &serde_json::to_vec_pretty(&course.spans)?)?;
     put(directory, "plot.svg", plot::draw(seed, course).as_bytes())?;

@@ -89,7 +89,7 @@ pub(crate) struct Span {
 
 /// The timeline of a run: the clients' calls and the faults.
 #[derive(Debug)]
-pub(crate) struct Course {
+pub(crate) struct RunTimeline {
     pub(crate) calls: Vec<Call>,
     pub(crate) spans: Vec<Span>,
     /// The three times are the start of the clients, the end of the last fault, and the stop of the clients.
@@ -101,7 +101,7 @@ pub(crate) struct Course {
 /// Everything that the run of one seed produced.
 #[derive(Debug)]
 pub(crate) struct Story {
-    pub(crate) course: Course,
+    pub(crate) course: RunTimeline,
     pub(crate) findings: Findings,
     /// The peak resident memory of any node.
     pub(crate) memory_bytes: u64,

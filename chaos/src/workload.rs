@@ -13,7 +13,7 @@ mod requests;
 
 pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
 pub(crate) use clinic::{AGENDA_START_MS, Clinic, NEEDLE, day_of};
-pub(crate) use images::{Album, Kept, Look, Photographer, Sight, look as look_at};
+pub(crate) use images::{ImageLedger, Kept, Look, Photographer, Sight, look as look_at};
 pub(crate) use requests::{agenda_of, number, record_of, write};
 
 use crate::history::{Begun, Booking, Call, Life, Operation, Outcome, Recorder, Stage};

@@ -50,7 +50,7 @@ pub(crate) enum LateNodes {
     Far,
 }
 
-enum Knock {
+enum NodeProbeResult {
     Leads,
     Works,
     NoLeader,
@@ -66,12 +66,13 @@ pub(crate) async fn run(
 ) -> Result<Exit, Failure> {
     let (began, mut command) = (Instant::now(), Box::pin(command));
     let knocks = if needs == Needs::Unknown { Vec::new() } else { knock(needs, session).await };
-    let has_leader = knocks.iter().any(|(_, knock)| matches!(knock, Knock::Leads));
+    let has_leader = knocks.iter().any(|(_, knock)| matches!(knock, NodeProbeResult::Leads));
     let awaits_leader = needs == Needs::Leader && !has_leader && !session.global.stale;
-    if let Some((answered, _)) =
-        knocks.iter().find(|(_, knock)| matches!(knock, Knock::Leads | Knock::Works | Knock::NoLeader))
+    if let Some((answered, _)) = knocks
+        .iter()
+        .find(|(_, knock)| matches!(knock, NodeProbeResult::Leads | NodeProbeResult::Works | NodeProbeResult::NoLeader))
     {
-        let hung = knocks.iter().filter(|(_, knock)| matches!(knock, Knock::Hung));
+        let hung = knocks.iter().filter(|(_, knock)| matches!(knock, NodeProbeResult::Hung));
         let hung = Vec::from_iter(hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SHUNNED_FOR)));
         let is_far = !hung.is_empty() && needs != Needs::PublicPort && knows_far_node(session, answered).await;
         session.late.get_or_init(|| if is_far { LateNodes::Far } else { LateNodes::Hung(hung) });
@@ -114,24 +115,26 @@ async fn knows_far_node(session: &Session, address: &str) -> bool {
 }
 
 /// Returns the failure that best explains the probe results, or `None` if some node works.
-fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
-    let rank = |(_, knock): &(String, Knock)| match knock {
-        Knock::Leads | Knock::Works => 0,
-        Knock::NoLeader => 1,
-        Knock::Refused(_) => 2,
-        Knock::Down(_) | Knock::Hung => 3,
+fn cause(knocks: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
+    let rank = |(_, knock): &(String, NodeProbeResult)| match knock {
+        NodeProbeResult::Leads | NodeProbeResult::Works => 0,
+        NodeProbeResult::NoLeader => 1,
+        NodeProbeResult::Refused(_) => 2,
+        NodeProbeResult::Down(_) | NodeProbeResult::Hung => 3,
     };
     match knocks.into_iter().min_by_key(rank)? {
-        (_, Knock::Leads | Knock::Works) => None,
-        (_, Knock::NoLeader) => Some(Failure::NoLeader),
-        (_, Knock::Refused(failure)) => Some(failure),
-        (address, Knock::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
-        (address, Knock::Hung) => Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() }),
+        (_, NodeProbeResult::Leads | NodeProbeResult::Works) => None,
+        (_, NodeProbeResult::NoLeader) => Some(Failure::NoLeader),
+        (_, NodeProbeResult::Refused(failure)) => Some(failure),
+        (address, NodeProbeResult::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
+        (address, NodeProbeResult::Hung) => {
+            Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() })
+        }
     }
 }
 
 /// Probes all nodes concurrently. Returns nothing if the context is unusable, which the command itself reports.
-async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
+async fn knock(needs: Needs, session: &Session) -> Vec<(String, NodeProbeResult)> {
     let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
     let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
     // One attempt for each address.
@@ -140,15 +143,15 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
         Needs::PublicPort => cluster.addresses(),
         _ => cluster.admin_nodes().iter().map(|node| node.address()).collect(),
     };
-    let mut knocks: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), Knock::Hung)).collect();
+    let mut knocks: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), NodeProbeResult::Hung)).collect();
     let asking = addresses
         .iter()
         .enumerate()
-        .map(|(at, address)| async move { (at, knock_at(cluster, needs, at, address).await) });
+        .map(|(at, address)| async move { (at, probe_address(cluster, needs, at, address).await) });
     let (mut asking, began) = (asking.collect::<FuturesUnordered<_>>(), Instant::now());
     let (mut until, mut answers) = (None, 0);
     while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + KNOCK_TIME_MAX), asking.next()).await {
-        if !matches!(knock, Knock::Down(_)) {
+        if !matches!(knock, NodeProbeResult::Down(_)) {
             answers += 1;
             let is_minority = needs == Needs::AdminPorts && 2 * answers <= addresses.len();
             let patience = hung_after(cluster, session.patience(), began.elapsed());
@@ -156,7 +159,7 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
             until = Some(end.min(until.unwrap_or(end)));
         }
         // Requests go to the first address until it fails, so the other addresses do not matter.
-        if (needs, at) == (Needs::PublicPort, 0) && matches!(knock, Knock::Works) {
+        if (needs, at) == (Needs::PublicPort, 0) && matches!(knock, NodeProbeResult::Works) {
             return vec![(String::new(), knock)];
         }
         knocks[at].1 = knock;
@@ -177,29 +180,28 @@ pub(crate) fn hung_after(cluster: &Cluster, patience: Duration, quickest: Durati
     if cluster.has_detours() { direct * 3 } else { direct }
 }
 
-async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> Knock {
-    let led = |is_led| if is_led { Knock::Works } else { Knock::NoLeader };
+async fn probe_address(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> NodeProbeResult {
+    let led = |is_led| if is_led { NodeProbeResult::Works } else { NodeProbeResult::NoLeader };
     let answer = match cluster.only(address).filter(|_| needs == Needs::PublicPort) {
         Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
             let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
             led(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
         }),
-        None => cluster.admin_nodes()[at]
-            .get_health()
-            .await
-            .map(|health| if health.role() == NodeRole::Leader { Knock::Leads } else { led(health.leader_id != 0) }),
+        None => cluster.admin_nodes()[at].get_health().await.map(|health| {
+            if health.role() == NodeRole::Leader { NodeProbeResult::Leads } else { led(health.leader_id != 0) }
+        }),
     };
     match answer {
         Ok(knock) => knock,
-        Err(error @ Error::Denied(_)) => Knock::Refused(error.into()),
+        Err(error @ Error::Denied(_)) => NodeProbeResult::Refused(error.into()),
         Err(error) if error.code() == Some(code::NOT_ADMITTED) => {
-            Knock::Refused(Failure::Unadmitted { help: error.advice() })
+            NodeProbeResult::Refused(Failure::Unadmitted { help: error.advice() })
         }
         // The node is starting.
-        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => Knock::Works,
+        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => NodeProbeResult::Works,
         Err(error) => match cluster.distrust_at(address).await {
-            Some(distrust) => Knock::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
-            None => Knock::Down(chain(&error)),
+            Some(distrust) => NodeProbeResult::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
+            None => NodeProbeResult::Down(chain(&error)),
         },
     }
 }

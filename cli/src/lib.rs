@@ -74,13 +74,13 @@ pub fn main() -> ExitCode {
     });
     let cli = match parsed {
         Ok(cli) => cli,
-        Err(error) => return not_run(&error, lang, &arguments).into(),
+        Err(error) => return report_parse_result(&error, lang, &arguments).into(),
     };
     run(cli, lang).into()
 }
 
 /// Prints help or the version on standard output. Any other parse error is a usage error.
-fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
+fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
     let out =
         Out { format: output::Format::Table, lang, style: Style { framed: false, coloured: false }, quiet: false };
     match error.kind() {

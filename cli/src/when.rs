@@ -154,7 +154,7 @@ pub(crate) fn birth_date(text: &str) -> String {
 }
 
 /// Formats a date of birth in the user's language.
-pub(crate) fn birth_date_told(text: &str, lang: Lang) -> String {
+pub(crate) fn format_birth_date(text: &str, lang: Lang) -> String {
     match Date::strptime("%Y-%m-%d", text) {
         Ok(date) if lang == Lang::PtBr => date.strftime("%d/%m/%Y").to_string(),
         _ => text.to_owned(),
@@ -249,9 +249,9 @@ mod tests {
             ("1980-02-29", "1980-02-29")
         );
         assert_eq!(birth_date("30/02/1980"), "30/02/1980");
-        assert_eq!(birth_date_told("1980-02-29", Lang::PtBr), "29/02/1980");
+        assert_eq!(format_birth_date("1980-02-29", Lang::PtBr), "29/02/1980");
         assert_eq!(
-            (birth_date_told("1980-02-29", Lang::En), birth_date_told("", Lang::PtBr)),
+            (format_birth_date("1980-02-29", Lang::En), format_birth_date("", Lang::PtBr)),
             ("1980-02-29".into(), "".into())
         );
     }

@@ -562,7 +562,7 @@ pub enum Command {
         /// The point in time that the bookings are restored to.
         #[n(3)]
         at: ClusterTime,
-        /// 1 to [`RETURNED_MAX`](crate::agenda::RETURNED_MAX), each booking once.
+        /// 1 to [`RESTORE_BOOKINGS_MAX`](crate::agenda::RESTORE_BOOKINGS_MAX), each booking once.
         #[n(4)]
         items: Vec<Returned>,
     },

@@ -42,7 +42,7 @@ pub const LEVEL_7: u32 = 7;
 pub(crate) const LEVEL_8: u32 = 8;
 
 /// A value in the Raft log that needs a minimum format level.
-pub trait Leveled {
+pub trait NeedsFormatLevel {
     /// The lowest level at which a binary can read the whole value.
     fn level_to_read(&self) -> u32;
 
@@ -112,7 +112,7 @@ pub(crate) fn raise_restored(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> R
 }
 
 /// Returns the lowest level at which a binary can read the whole command.
-pub fn level_needed(command: &impl Leveled) -> u32 {
+pub fn level_needed(command: &impl NeedsFormatLevel) -> u32 {
     command.level_to_read()
 }
 
@@ -120,7 +120,7 @@ pub fn level_needed(command: &impl Leveled) -> u32 {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn admits(view: &dyn View, command: &impl Leveled) -> Result<Result<(), Rejection>, ViewFault> {
+pub fn admits(view: &dyn View, command: &impl NeedsFormatLevel) -> Result<Result<(), Rejection>, ViewFault> {
     let needs = command.level_to_write();
     // Nearly every command takes this path, which saves reading the row.
     if needs == LEVEL_FIRST {

@@ -32,13 +32,15 @@ pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
 pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
-pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, paper_made_at, root_held, rotation, safe_since};
+pub use crate::rotation::rows::{
+    first_unexposed_epoch, is_paper_check_due, paper_checked_at, paper_made_at, root_held, rotation,
+};
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
 
 /// Whether a row with this key is never overwritten, within one command or a group of them, so that a store need not read the
 /// previous value. Such a row may still be deleted.
-pub fn is_put_once(key: &[u8]) -> bool {
+pub fn is_never_overwritten(key: &[u8]) -> bool {
     matches!(
         prefix_of(key),
         prefix::PATIENT_VERSION

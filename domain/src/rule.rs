@@ -8,7 +8,7 @@
 //! ```
 
 use crate::id::{ImportId, NodeId, PatientId, UnitId};
-use crate::level::{LEVEL_FIRST, Leveled};
+use crate::level::{LEVEL_FIRST, NeedsFormatLevel};
 use crate::outcome::Rejection;
 use crate::terms::Actor;
 use crate::time::ClusterTime;
@@ -39,7 +39,7 @@ pub(crate) trait Rule {
     fn decide(&self, case: &Case<'_>) -> Ruling;
 }
 
-impl<T: Rule> Leveled for T {
+impl<T: Rule> NeedsFormatLevel for T {
     fn level_to_read(&self) -> u32 {
         self.level()
     }

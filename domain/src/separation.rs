@@ -24,7 +24,7 @@ const PAGE_ENTRIES: usize = 50;
 /// By default, a cut-off unit accepts provisional work for 72 hours.
 const UNHEARD_MS_MAX: i64 = 72 * 3_600_000;
 /// The longest delay between the web app dating a new note and the cluster storing it, allowing for a failover and a slow clock.
-const SAVING_MS_MAX: i64 = 60_000;
+const NOTE_SAVE_DELAY_MS_MAX: i64 = 60_000;
 
 /// The end of a merge of `pair`.
 struct Separation {
@@ -39,14 +39,14 @@ struct Separation {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
     if view.get(&same_person_key(patient))?.is_none() {
         return Ok(None);
     }
     let (group, mut separations, mut reviewed) = (same_person(view, patient)?, Vec::new(), None);
     for &id in &group {
         let mut review = None;
-        let is_told = walk_back(view, id, &mut |place, entry| {
+        let is_told = walk_audit_backwards(view, id, &mut |place, entry| {
             if let (Action::Separate, Object::Patient(other)) = (entry.action, entry.object)
                 && !group.contains(&other)
             {
@@ -78,7 +78,7 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
         return Ok(false);
     }
     let mut is_separated = false;
-    let is_told = walk_back(view, patient, &mut |_, entry| {
+    let is_told = walk_audit_backwards(view, patient, &mut |_, entry| {
         is_separated |= entry.action == Action::Separate && entry.at >= since;
         // Only writes appear in the audit trail in order of time.
         !is_separated && (entry.action == Action::Read || entry.at >= since)
@@ -95,7 +95,7 @@ impl Separation {
         (patient, other): (PatientId, PatientId),
     ) -> Result<Option<(ClusterTime, AuditPlace)>, ViewFault> {
         let (mut start, mut last_change) = (self.at, None);
-        let is_told = walk_back(view, patient, &mut |place, entry| {
+        let is_told = walk_audit_backwards(view, patient, &mut |place, entry| {
             let is_unaware = place < self.place || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
             last_change = last_change.or((is_unaware && is_chart_change(entry)).then_some(place));
             start = start.min(entry.at);
@@ -134,12 +134,12 @@ fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
         && entry.actor.through.is_some_and(|through| !through.is_asserted)
         && entry.made_at.is_none()
         && matches!(import_mark(view, Subject::Record(id)), Ok(None))
-        && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - SAVING_MS_MAX)
+        && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - NOTE_SAVE_DELAY_MS_MAX)
 }
 
 /// Passes a patient's audit entries to `goes_on`, newest first, until it returns `false`. Returns `false` if the read limit is
 /// reached first.
-fn walk_back(
+fn walk_audit_backwards(
     view: &dyn View,
     patient: PatientId,
     goes_on: &mut dyn FnMut(AuditPlace, &AuditEntry) -> bool,

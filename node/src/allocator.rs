@@ -10,7 +10,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const EVERY: Duration = Duration::from_secs(10);
 
 /// Turns off huge pages, and starts a thread that returns free memory for as long as the process runs.
-pub(crate) fn keep_small() {
+pub(crate) fn limit_resident_memory() {
     // Some systems give huge pages to every program. A node uses a third more memory with them, and is no faster. The node runs
     // on even if this call fails or the thread cannot start.
     let _ = rustix::thread::disable_transparent_huge_pages(true);

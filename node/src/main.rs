@@ -7,6 +7,6 @@ mod allocator;
 const _: bool = plantao_domain::planted::planted(plantao_domain::planted::Bug::AckBeforeFlush);
 
 fn main() -> std::process::ExitCode {
-    allocator::keep_small();
+    allocator::limit_resident_memory();
     plantao_node::cmd::main()
 }

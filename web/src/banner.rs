@@ -4,10 +4,10 @@
 //! shows them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
 
 use crate::call::{Call, Cookie};
-use crate::door::{Computer, Elsewhere, Through};
-use crate::sight::{Sight, deadline_of};
+use crate::door::{Computer, GatewayClient, MissingWork};
+use crate::sight::{ClusterView, deadline_of};
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::{self, Zone};
 use crate::{gaps, lock};
 use askama::Template;
@@ -68,7 +68,7 @@ enum Topic {
 }
 
 impl Banner {
-    pub(crate) fn of(call: &Call, visit: Option<&Visit>) -> Self {
+    pub(crate) fn of(call: &Call, visit: Option<&StaffRequest>) -> Self {
         let dormant = Notice::dormant(&call.sight.contact);
         let Some(visit) = visit else { return Self { shown: Vec::new(), dormant } };
         let (sight, zone, now_ms) = (&call.sight, &visit.zone, when::now_ms());
@@ -178,7 +178,7 @@ impl Notice {
         all.map(|(topic, tone, title, step)| Self::new(topic, tone, title, step)).into()
     }
 
-    fn at_the_door(through: &Through) -> Self {
+    fn at_the_door(through: &GatewayClient) -> Self {
         // From outside the clinic, a failed internet link looks the same as a stopped server.
         let stopped = if through.is_away { "caiu da rede ou parou" } else { "parou" };
         let (what, next) = match through.computer {
@@ -214,15 +214,15 @@ impl Notice {
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
-    fn work_elsewhere((elsewhere, title): (Elsewhere, String)) -> Self {
+    fn work_elsewhere((elsewhere, title): (MissingWork, String)) -> Self {
         let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
         match elsewhere {
-            Elsewhere::Certainly => Self::new(Topic::WorkElsewhere, "bad", &title, step),
-            Elsewhere::Possibly => Self::new(Topic::PerhapsElsewhere, "warn", &title, step),
+            MissingWork::Certainly => Self::new(Topic::WorkElsewhere, "bad", &title, step),
+            MissingWork::Possibly => Self::new(Topic::PerhapsElsewhere, "warn", &title, step),
         }
     }
 
-    fn clock(sight: &Sight) -> Option<Self> {
+    fn clock(sight: &ClusterView) -> Option<Self> {
         let (what, step) = sight.date_warning().split_once(". ")?;
         let topic = if when::is_clock_behind() && !sight.works_fully() { Topic::WrongDay } else { Topic::Clock };
         Some(Self::new(topic, "warn", &format!("{what}."), step))
@@ -280,7 +280,7 @@ impl Notice {
         Some(Self { link, ..Self::new(Topic::Returned, "good", &title, &text) })
     }
 
-    fn read_only(visit: &Visit) -> Self {
+    fn read_only(visit: &StaffRequest) -> Self {
         let sight = &visit.call.sight;
         let meaning = match sight.standing {
             Standing::Provisional => {

@@ -1,6 +1,6 @@
 //! The unit's future bookings that overlap a block, perhaps one made by another unit. The menu counts them as *Pendências*.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -16,7 +16,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct Counts(Mutex<HashMap<Bytes, (usize, String)>>);
 
-pub(crate) async fn list(visit: &Visit) -> Result<Vec<v1::Appointment>, Error> {
+pub(crate) async fn list(visit: &StaffRequest) -> Result<Vec<v1::Appointment>, Error> {
     if !visit.can_book() {
         return Ok(Vec::new());
     }
@@ -26,7 +26,7 @@ pub(crate) async fn list(visit: &Visit) -> Result<Vec<v1::Appointment>, Error> {
 }
 
 /// Counts the blocked bookings. Only a new block can add any, so a count of 0 stays cached across new bookings.
-pub(crate) async fn count(visit: &Visit) -> usize {
+pub(crate) async fn count(visit: &StaffRequest) -> usize {
     let (sight, unit) = (&visit.call.sight, &visit.unit.id);
     let counts = || visit.call.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);
     let version = |count| match count {

@@ -2,16 +2,16 @@
 
 use crate::App;
 use crate::banner::Banner;
-use crate::door::Through;
+use crate::door::GatewayClient;
 use crate::fields::Fields;
 use crate::guard::{authority, is_outside};
 use crate::networks::{Peer, Side};
 use crate::options::Options;
 use crate::problem::Problem;
-use crate::sight::Sight;
+use crate::sight::ClusterView;
 use crate::standing::Standing;
 use crate::unit_links;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
@@ -47,7 +47,7 @@ pub(crate) enum Cookie {
 
 pub(crate) struct Call {
     pub(crate) app: Arc<App>,
-    pub(crate) sight: Sight,
+    pub(crate) sight: ClusterView,
     pub(crate) head: Parts,
     pub(crate) fields: Fields,
     /// An error to show above the form that caused it.
@@ -61,7 +61,7 @@ pub(crate) struct Call {
 #[template(path = "frame.html")]
 struct Frame<'a> {
     call: &'a Call,
-    visit: Option<&'a Visit>,
+    visit: Option<&'a StaffRequest>,
     title: &'a str,
     standing: Standing,
     banner: Banner,
@@ -96,9 +96,9 @@ impl FromRequest<Arc<App>> for Call {
 }
 
 impl Call {
-    pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
+    pub(crate) fn page(&self, visit: Option<&StaffRequest>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
-        let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), Banner::of(self, visit));
+        let (standing, banner) = (visit.map_or(self.sight.standing, StaffRequest::standing), Banner::of(self, visit));
         // A browser would refill a text box for anyone who presses Back. Forbidding that here means no template can forget to.
         let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
         let page = Frame { call: self, visit, title, standing, banner, content }.render()?;
@@ -131,7 +131,7 @@ impl Call {
     }
 
     /// Returns `Some` if the browser belongs to another unit and has come through the gateway.
-    pub(crate) fn through(&self) -> Option<&Through> {
+    pub(crate) fn through(&self) -> Option<&GatewayClient> {
         self.head.extensions.get()
     }
 
@@ -148,7 +148,7 @@ impl Call {
 
     /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
     /// the units that a serving unit can reach are of no use to its visitors.
-    pub(crate) fn other_page(&self, visit: Option<&Visit>) -> Option<&str> {
+    pub(crate) fn other_page(&self, visit: Option<&StaffRequest>) -> Option<&str> {
         let has_app = visit.is_some_and(|visit| visit.person.has_authenticator);
         let other =
             self.sight.other_page.as_ref().filter(|other| (has_app || !other.needs_code) && self.through().is_none());

@@ -1,6 +1,6 @@
 //! The requests for a patient's copy that name a clinician. The menu shows *Cópias* only while there is one.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -13,7 +13,7 @@ const SEARCHED: u32 = 200;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Returns the copy requests that this person may export, oldest first.
-pub(crate) async fn own(visit: &Visit) -> Result<Vec<v1::CopyRequest>, Error> {
+pub(crate) async fn own(visit: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
     let page = Some(v1::Page { size: SEARCHED, ..Default::default() });
     let mut all =
         visit.cluster.list_copy_requests(v1::ListCopyRequestsRequest { read: Some(LOCAL), page }).await?.requests;
@@ -27,12 +27,12 @@ pub(crate) fn is_open(request: &v1::CopyRequest) -> bool {
 }
 
 /// Counts the requests that await export, and refreshes the cache. Returns `None` if there is no request at all.
-pub(crate) fn count_among(visit: &Visit, own: &[v1::CopyRequest]) -> Option<usize> {
+pub(crate) fn count_among(visit: &StaffRequest, own: &[v1::CopyRequest]) -> Option<usize> {
     let waiting = own.iter().filter(|one| one.stage() == CopyRequestStage::AwaitsExport).count();
     visit.call.app.copy_requests.keep(visit, (!own.is_empty()).then_some(waiting))
 }
 
-pub(crate) async fn count(visit: &Visit) -> Option<usize> {
+pub(crate) async fn count(visit: &StaffRequest) -> Option<usize> {
     if !visit.is_clinician() || !visit.works_fully() {
         return None;
     }

@@ -138,10 +138,10 @@ fn refuse_outside(peer: Peer) -> Problem {
 
 /// Rate-limits password attempts by address, because each attempt costs the cluster a hash and a log entry.
 #[derive(Default)]
-pub(crate) struct Attempts(Mutex<HashMap<Counted, (Instant, u32)>>);
+pub(crate) struct Attempts(Mutex<HashMap<AttemptSource, (Instant, u32)>>);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Counted {
+enum AttemptSource {
     Source(IpAddr),
     /// The address of a client behind a configured proxy, as the proxy reports it.
     Visitor(IpAddr),
@@ -177,10 +177,10 @@ impl Attempts {
         };
         // Behind a mere port forwarder a visitor can forge the header, so the proxy has a limit as well.
         if peer.side == Side::Proxy {
-            visitor(headers).is_none_or(|visitor| admits(Counted::Visitor(visitor), ATTEMPTS_PER_MINUTE))
-                && admits(Counted::Source(peer.source()), PROXY_ATTEMPTS_PER_MINUTE)
+            visitor(headers).is_none_or(|visitor| admits(AttemptSource::Visitor(visitor), ATTEMPTS_PER_MINUTE))
+                && admits(AttemptSource::Source(peer.source()), PROXY_ATTEMPTS_PER_MINUTE)
         } else {
-            admits(Counted::Source(peer.source()), ATTEMPTS_PER_MINUTE)
+            admits(AttemptSource::Source(peer.source()), ATTEMPTS_PER_MINUTE)
         }
     }
 }

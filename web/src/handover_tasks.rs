@@ -1,6 +1,6 @@
 //! Handovers of backup clients' passwords that await a manager's decision. The menu counts them beside *Proteção*.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
@@ -12,7 +12,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Returns the backup clients of all of this person's units, sorted by name.
-pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error> {
+pub(crate) async fn computers(visit: &StaffRequest) -> Result<Vec<v1::Computer>, Error> {
     let clusters = if visit.person.unit_ids.is_empty() {
         vec![visit.in_whole_network()?]
     } else {
@@ -28,12 +28,12 @@ pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error>
 }
 
 /// Whether this person can decide a handover now. Nobody can while the unit is cut off.
-pub(crate) fn decides(visit: &Visit) -> bool {
+pub(crate) fn decides(visit: &StaffRequest) -> bool {
     visit.has_role(Kind::Manager) && visit.works_fully()
 }
 
 /// Counts the handovers that wait for this person, and refreshes the cache.
-pub(crate) fn count_among(visit: &Visit, computers: &[v1::Computer]) -> usize {
+pub(crate) fn count_among(visit: &StaffRequest, computers: &[v1::Computer]) -> usize {
     if !decides(visit) {
         return 0;
     }
@@ -41,7 +41,7 @@ pub(crate) fn count_among(visit: &Visit, computers: &[v1::Computer]) -> usize {
     visit.call.app.handovers.keep(visit, count)
 }
 
-pub(crate) async fn count(visit: &Visit) -> usize {
+pub(crate) async fn count(visit: &StaffRequest) -> usize {
     if !decides(visit) {
         return 0;
     }

@@ -1,6 +1,6 @@
 //! The records that imports have left for the clinicians of a unit. The menu counts them beside *Importar*.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
@@ -13,13 +13,17 @@ const PATIENCE: Duration = Duration::from_secs(1);
 const COUNTED_PAGES: usize = 4;
 
 /// Returns one page of the items that imports have held back: those with a record, or those without.
-pub(crate) async fn page(visit: &Visit, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
+pub(crate) async fn page(visit: &StaffRequest, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
     let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
     visit.cluster.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
 }
 
 /// Returns the held items on the first `pages` pages, and whether there are more.
-pub(crate) async fn first(visit: &Visit, with_record: bool, pages: usize) -> Result<(Vec<v1::HeldItem>, bool), Error> {
+pub(crate) async fn first(
+    visit: &StaffRequest,
+    with_record: bool,
+    pages: usize,
+) -> Result<(Vec<v1::HeldItem>, bool), Error> {
     let (mut items, mut token) = (Vec::new(), axum::body::Bytes::new());
     for _ in 0..pages {
         let answer = page(visit, with_record, &token).await?;
@@ -32,7 +36,7 @@ pub(crate) async fn first(visit: &Visit, with_record: bool, pages: usize) -> Res
     Ok((items, true))
 }
 
-pub(crate) async fn count(visit: &Visit) -> usize {
+pub(crate) async fn count(visit: &StaffRequest) -> usize {
     if !visit.is_clinician() || !visit.works_fully() {
         return 0;
     }
@@ -45,6 +49,6 @@ pub(crate) async fn count(visit: &Visit) -> usize {
 }
 
 /// Clears the cached count after a decision.
-pub(crate) fn forget(visit: &Visit) {
+pub(crate) fn forget(visit: &StaffRequest) {
     visit.call.app.held_records.clear();
 }

@@ -2,11 +2,11 @@
 //! the user's session, and the node decides.
 //!
 //! ```text
-//! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
+//! browser ─► transport ─► guard ─► Call ─► StaffRequest ─────► pages ─► client ─► node
 //!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
 //! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
 //! program ─► transport ─► fhir ─► client ─► node, which checks the token
-//! another unit's browser ─► the door ─► the own node ─► transport ─► door, which unwraps the request ─► guard
+//! another unit's browser ─► gateway ─► the own node ─► transport ─► `door`, which unwraps the request ─► guard
 //! ```
 //! While this server is locked, `lock` answers all requests instead.
 
@@ -64,7 +64,7 @@ const EXPORTS_AT_ONCE: usize = 1;
 /// The state that all requests share.
 struct App {
     options: Arc<options::Options>,
-    sight: watch::Receiver<sight::Sight>,
+    sight: watch::Receiver<sight::ClusterView>,
     desks: desks::Desks,
     door: door::Door,
     address: own_address::OwnAddress,
@@ -90,7 +90,7 @@ struct App {
 impl App {
     fn new(
         options: Arc<options::Options>,
-        sight: watch::Receiver<sight::Sight>,
+        sight: watch::Receiver<sight::ClusterView>,
         root_pem: Option<String>,
     ) -> Arc<Self> {
         Arc::new(Self {

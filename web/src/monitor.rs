@@ -3,7 +3,7 @@
 
 use crate::options::Options;
 use crate::saved_time::SavedTime;
-use crate::sight::{OtherPage, Sight, waiting_in};
+use crate::sight::{ClusterView, OtherPage, waiting_in};
 use crate::standing::Standing;
 use crate::when::{self, FLOOR};
 use anyhow::{Context as _, ensure};
@@ -35,15 +35,15 @@ const OTHERS_MAX: usize = 4;
 const RETURN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Name, contact and the other units' peer addresses. They are needed most when the node does not start, so a file keeps them.
-type Remembered = (String, String, Vec<String>);
+type CachedClusterInfo = (String, String, Vec<String>);
 
 pub(crate) struct Monitor {
-    sight: watch::Sender<Sight>,
+    sight: watch::Sender<ClusterView>,
     tls: ClientTls,
     credentials: CredentialsPaths,
     given_nodes: Vec<String>,
     file: PathBuf,
-    remembered: Remembered,
+    remembered: CachedClusterInfo,
     index: u64,
     heard: Instant,
     /// Since when another node has been healthy while pages still work provisionally with this unit's node.
@@ -62,10 +62,10 @@ struct Fault {
 }
 
 impl Monitor {
-    pub(crate) async fn start(options: &Options) -> anyhow::Result<(Self, watch::Receiver<Sight>)> {
+    pub(crate) async fn start(options: &Options) -> anyhow::Result<(Self, watch::Receiver<ClusterView>)> {
         let time = SavedTime::recall(options);
         let tls = ClientTls::new(load(&options.credentials())?, TlsVersions::Only13).with_floor(FLOOR.clone());
-        let (sight, receiver) = watch::channel(Sight {
+        let (sight, receiver) = watch::channel(ClusterView {
             standing: Standing::Down,
             since_ms: when::now_ms(),
             data_ms: 0,
@@ -109,7 +109,7 @@ impl Monitor {
         Ok((monitor, receiver))
     }
 
-    pub(crate) fn sight(&self) -> watch::Sender<Sight> {
+    pub(crate) fn sight(&self) -> watch::Sender<ClusterView> {
         self.sight.clone()
     }
 
@@ -350,7 +350,7 @@ const fn reason(distrust: Distrust) -> &'static str {
     }
 }
 
-pub(crate) fn remembered(options: &Options) -> Remembered {
+pub(crate) fn remembered(options: &Options) -> CachedClusterInfo {
     serde_json::from_slice(&std::fs::read(options.dir.join(REMEMBERED_FILE)).unwrap_or_default()).unwrap_or_default()
 }
 

@@ -4,7 +4,7 @@
 //! address to which it has connected itself. It also checks whether it counts as inside the clinic there.
 
 use crate::options::Options;
-use crate::sight::{OtherPage, Sight};
+use crate::sight::{ClusterView, OtherPage};
 use plantao_client::config::Ports;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
@@ -17,8 +17,8 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 const SEARCH_EVERY: Duration = Duration::from_secs(5);
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 
-/// Keeps [`Sight::other_page`] up to date, and never returns. An address that stops answering stays until another is found.
-pub(crate) async fn follow(sight: watch::Sender<Sight>, options: &Options) {
+/// Keeps [`ClusterView::other_page`] up to date, and never returns. An address that stops answering stays until another is found.
+pub(crate) async fn follow(sight: watch::Sender<ClusterView>, options: &Options) {
     if options.other_page.is_some() {
         return std::future::pending().await;
     }
@@ -34,7 +34,7 @@ pub(crate) async fn follow(sight: watch::Sender<Sight>, options: &Options) {
 }
 
 /// Returns a web app at which everybody can sign in, or else the first that answers.
-async fn find(sight: &Sight, options: &Options) -> Option<OtherPage> {
+async fn find(sight: &ClusterView, options: &Options) -> Option<OtherPage> {
     let mut first = None;
     for unit in &sight.other_units {
         let announced = announced_address(sight, unit).await;
@@ -47,7 +47,7 @@ async fn find(sight: &Sight, options: &Options) -> Option<OtherPage> {
 }
 
 /// The HTTPS address that the unit's own staff use.
-async fn announced_address(sight: &Sight, unit: &Ports) -> Option<String> {
+async fn announced_address(sight: &ClusterView, unit: &Ports) -> Option<String> {
     let node = sight.cluster().only(&unit.public())?;
     let answer = timeout(ANSWER_TIME_MAX, node.get_condition(GetConditionRequest::default())).await.ok()?.ok()?;
     Some(answer.page_address).filter(|address| !address.is_empty())

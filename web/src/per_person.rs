@@ -1,6 +1,6 @@
 //! A short-lived cache of each person's menu counts, because each open page requests them every two seconds.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -12,11 +12,11 @@ const LIFETIME: Duration = Duration::from_secs(5);
 pub(crate) struct PerPerson<T>(Mutex<HashMap<String, (Instant, T)>>);
 
 impl<T: Copy> PerPerson<T> {
-    pub(crate) fn get(&self, visit: &Visit) -> Option<T> {
+    pub(crate) fn get(&self, visit: &StaffRequest) -> Option<T> {
         self.fresh().get(&visit.id()).map(|(_, value)| *value)
     }
 
-    pub(crate) fn keep(&self, visit: &Visit, value: T) -> T {
+    pub(crate) fn keep(&self, visit: &StaffRequest, value: T) -> T {
         self.fresh().insert(visit.id(), (Instant::now(), value));
         value
     }

@@ -2,7 +2,7 @@
 //!
 //! A legal hold that one person has agreed to lift is not counted, because each read of the holds enters the audit trail.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
@@ -31,7 +31,7 @@ pub(crate) struct Cache(Mutex<Option<(Instant, Arc<OpenMatters>)>>);
 
 impl OpenMatters {
     /// Reads the open matters from the node, and refreshes the cache.
-    pub(crate) async fn read(visit: &Visit) -> Result<Arc<Self>, Error> {
+    pub(crate) async fn read(visit: &StaffRequest) -> Result<Arc<Self>, Error> {
         let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await?;
         let page = Some(v1::Page { size: SEARCHED, ..Default::default() });
         let mut erasures =
@@ -50,15 +50,15 @@ impl OpenMatters {
         self.privacy.keys.as_ref()?.rotation.as_ref()
     }
 
-    pub(crate) fn rotation_awaits(&self, visit: &Visit) -> bool {
+    pub(crate) fn rotation_awaits(&self, visit: &StaffRequest) -> bool {
         visit.has_role(Kind::Manager) && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
     }
 
-    pub(crate) fn list_awaits(&self, visit: &Visit) -> bool {
+    pub(crate) fn list_awaits(&self, visit: &StaffRequest) -> bool {
         visit.has_role(Kind::Dpo) && self.privacy.list_unchecked
     }
 
-    pub(crate) fn count_for(&self, visit: &Visit) -> usize {
+    pub(crate) fn count_for(&self, visit: &StaffRequest) -> usize {
         let erasures = self.erasures.iter().filter(|one| erasure_awaits(visit, one)).count();
         let duties = self.duties().iter().filter(|one| duty_awaits(visit, one)).count();
         erasures + duties + usize::from(self.rotation_awaits(visit)) + usize::from(self.list_awaits(visit))
@@ -87,7 +87,7 @@ impl Cache {
 }
 
 /// Returns the menu's count. It is 0 while the unit is cut off, because nobody can decide anything there.
-pub(crate) async fn count(visit: &Visit) -> usize {
+pub(crate) async fn count(visit: &StaffRequest) -> usize {
     if !visit.offers("/privacidade") || !visit.works_fully() {
         return 0;
     }
@@ -108,7 +108,7 @@ pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {
 }
 
 /// Whether this person can take the erasure's next step.
-pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
+pub(crate) fn erasure_awaits(visit: &StaffRequest, erasure: &v1::Erasure) -> bool {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => visit.has_role(Kind::Dpo),
         ErasureStage::AwaitsOfficer => erasure.cancelled_by != visit.person.id,
@@ -118,6 +118,6 @@ pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
 }
 
 /// Whether the duty is due, and this person can act on it.
-pub(crate) fn duty_awaits(visit: &Visit, duty: &v1::Duty) -> bool {
+pub(crate) fn duty_awaits(visit: &StaffRequest, duty: &v1::Duty) -> bool {
     duty.due && (visit.has_role(Kind::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
 }

@@ -47,7 +47,7 @@ pub(crate) struct Step {
     pub(crate) to: u32,
 }
 
-struct Kept {
+struct StoredReceipt {
     id: Id,
     person: Bytes,
     since: Instant,
@@ -56,12 +56,12 @@ struct Kept {
 
 /// The stored receipts, oldest first.
 #[derive(Default)]
-pub(crate) struct Receipts(Mutex<VecDeque<Kept>>);
+pub(crate) struct Receipts(Mutex<VecDeque<StoredReceipt>>);
 
 impl Receipts {
     pub(crate) fn add(&self, id: Id, person: Bytes, receipt: Receipt) {
         let mut all = self.all();
-        all.push_back(Kept { id, person, since: Instant::now(), receipt: Arc::new(receipt) });
+        all.push_back(StoredReceipt { id, person, since: Instant::now(), receipt: Arc::new(receipt) });
         let mut items: usize = all.iter().map(|kept| kept.receipt.items()).sum();
         while items > ITEMS_MAX
             && let Some(oldest) = all.pop_front()
@@ -75,7 +75,7 @@ impl Receipts {
         self.all().iter().find(|kept| kept.id == id && kept.person == person).map(|kept| Arc::clone(&kept.receipt))
     }
 
-    fn all(&self) -> MutexGuard<'_, VecDeque<Kept>> {
+    fn all(&self) -> MutexGuard<'_, VecDeque<StoredReceipt>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.since.elapsed() < LIFETIME);
         all

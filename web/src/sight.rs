@@ -20,7 +20,7 @@ fn hour_key(unit: &[u8], hour: i64) -> Vec<u8> {
 }
 
 #[derive(Clone)]
-pub(crate) struct Sight {
+pub(crate) struct ClusterView {
     pub(crate) standing: Standing,
     pub(crate) since_ms: i64,
     /// The time up to which the node's data is complete.
@@ -68,7 +68,7 @@ pub(crate) struct OtherPage {
     pub(crate) needs_code: bool,
 }
 
-impl Sight {
+impl ClusterView {
     /// Returns a client that accepts provisional writes. It never fails over from a node with such work, as no other has it.
     pub(crate) fn cluster(&self) -> Cluster {
         let nodes = self.nodes.spread(self.best).accepting_provisional();

@@ -40,7 +40,7 @@ const MENU: [(&str, &str, &[Kind]); 8] = [
     ("/acessos", "Acessos", &[Auditor]),
 ];
 
-pub(crate) struct Visit {
+pub(crate) struct StaffRequest {
     pub(crate) call: Call,
     pub(crate) person: Person,
     pub(crate) units: Vec<SessionUnit>,
@@ -71,7 +71,7 @@ pub(crate) struct Visit {
     wrote_provisionally: AtomicBool,
 }
 
-impl FromRequest<Arc<App>> for Visit {
+impl FromRequest<Arc<App>> for StaffRequest {
     type Rejection = Response;
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
@@ -93,7 +93,7 @@ impl FromRequest<Arc<App>> for Visit {
     }
 }
 
-impl Visit {
+impl StaffRequest {
     /// Returns `None` unless the browser has an unlocked session that the node accepts.
     pub(crate) async fn of(call: Call) -> Result<Option<Self>, Error> {
         let Some(desk) = call.app.desks.get(call.cookie(Cookie::Desk)) else { return Ok(None) };

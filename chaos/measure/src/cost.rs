@@ -41,7 +41,7 @@ pub fn run(arguments: &Cost) -> CommandRun<'_> {
 async fn measure(arguments: &Cost, standing: &Standing) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&standing.directory)?;
     let figures = BTreeMap::from([
-        ("instructions_of_entry", of_entry(standing).await?),
+        ("instructions_of_entry", instructions_per_entry(standing).await?),
         ("instructions_of_call", Box::pin(of_call(standing)).await?),
         ("peak_mebibytes", Box::pin(peak_bytes(standing)).await? >> 20),
     ]);
@@ -63,7 +63,7 @@ fn holds(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
     Ok(held)
 }
 
-async fn of_entry(standing: &Standing) -> anyhow::Result<u64> {
+async fn instructions_per_entry(standing: &Standing) -> anyhow::Result<u64> {
     let profile = standing.directory.join("entry.callgrind");
     let output =
         command(&callgrind(APPLYING, &profile), &standing.program.with_file_name("chaos-apply")).output().await;

@@ -185,7 +185,7 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
     if arguments.network_every > 0 {
         clinic.network.start_all().await?;
         for nth in 0..arguments.count.div_ceil(arguments.network_every) {
-            on_running(&mut clinic, &mut chance, nth, &mut figures, standing).await?;
+            flip_on_running_cluster(&mut clinic, &mut chance, nth, &mut figures, standing).await?;
         }
         clinic.network.stop_all().await?;
     }
@@ -198,7 +198,7 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
 }
 
 /// Kills one node of the running cluster, flips one bit on its disk, restarts it and records the outcome.
-async fn on_running(
+async fn flip_on_running_cluster(
     clinic: &mut Clinic,
     chance: &mut Chance,
     nth: u64,

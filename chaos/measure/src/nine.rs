@@ -32,7 +32,7 @@ const VOTERS_MOST: usize = 5;
 /// How long a step may take on a slow machine when the leader is killed during the step.
 const STEP_MAX: Duration = Duration::from_secs(300);
 /// The leader is killed in six joins and in two changes of voters.
-const LEADERS_FALL: usize = 8;
+const LEADER_KILLS: usize = 8;
 /// The polling interval, for the leader and for retries.
 const LOOK: Duration = Duration::from_millis(100);
 /// Acknowledged writes before and after each step.
@@ -111,11 +111,11 @@ async fn measure(arguments: &Nine, standing: &Standing) -> anyhow::Result<ExitCo
     let load = Load::start(&network.connect(&ConnectOptions::default())?, &options).await?;
     let operator = Operator::of(&network, &tool);
     let leaders = Leaders::watch(&network)?;
-    let mut growing = Growing { network, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
+    let mut growing = ResizeRun { network, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
     say("step                                  killed     led  took      no write for");
     let at_nine = growing.grow().await?;
     growing.shrink().await?;
-    let Growing { network, load, leaders, steps, .. } = growing;
+    let ResizeRun { network, load, leaders, steps, .. } = growing;
     let (stage, ledger) = load.stop().await?;
     let at_three = found(&network, &stage, &ledger, VOTERS_FIRST).await?;
     let overlaps = overlaps(&network.connect(&ConnectOptions::default())?).await?;
@@ -148,7 +148,7 @@ async fn measure(arguments: &Nine, standing: &Standing) -> anyhow::Result<ExitCo
     Ok(exit(figures.held))
 }
 
-struct Growing {
+struct ResizeRun {
     network: LocalNetwork,
     load: Load,
     operator: Operator,
@@ -158,7 +158,7 @@ struct Growing {
     steps: Vec<Step>,
 }
 
-impl Growing {
+impl ResizeRun {
     async fn grow(&mut self) -> anyhow::Result<Found> {
         for name in &NAMES[VOTERS_FIRST..] {
             self.join(name).await?;
@@ -409,7 +409,7 @@ impl Leaders {
             }
         }
         // The logs must show every killed leader, plus the final leader.
-        ensure!(told > LEADERS_FALL, "the logs tell of {told} leaders only: they are not what is read here");
+        ensure!(told > LEADER_KILLS, "the logs tell of {told} leaders only: they are not what is read here");
         Ok(terms)
     }
 }

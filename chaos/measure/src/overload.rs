@@ -42,7 +42,7 @@ const READERS: usize = 32;
 const READS: u32 = 64;
 const IMAGE_BYTES: usize = 8 << 20;
 /// The number of clients that reset streams or send empty frames.
-const RUDE: usize = 8;
+const ABUSIVE_CLIENTS: usize = 8;
 const RESETS_AT_ONCE: u32 = 100;
 const EMPTY_AT_ONCE: u32 = 1_000;
 const CONNECTIONS: usize = 16;
@@ -278,7 +278,7 @@ async fn press(
         Burden::Silent => SILENT,
         Burden::Idle => IDLE,
         Burden::SlowReaders => READERS,
-        _ => RUDE,
+        _ => ABUSIVE_CLIENTS,
     };
     for _ in 0..callers_of {
         let (door, counts, gates) = (door.clone(), Arc::clone(&counts), Arc::clone(&gates));
@@ -358,7 +358,7 @@ async fn slow_reader(door: &Door, counts: &Counts, image: Id) {
 }
 
 /// Opens a connection. On failure it counts a rejection, pauses briefly and returns `None`.
-async fn speaker(door: &Door, counts: &Counts) -> Option<hostile::Speaker<tokio::io::WriteHalf<ClientConnection>>> {
+async fn speaker(door: &Door, counts: &Counts) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
     let speaker = door.speak().await.ok();
     if speaker.is_none() {
         counts.note(false, 1);

@@ -158,7 +158,7 @@ async fn phase(
     let (name, pid, log) = (node.name().to_owned(), pid_of(node)?, node.log().to_owned());
     let told_before = fs::metadata(&log)?.len();
     let began = Instant::now();
-    let squeeze = Squeeze::begin(shortage, pid)?;
+    let squeeze = ResourceLimit::begin(shortage, pid)?;
     let mut wanting = want(network, node)?;
     let mut fallen = Vec::new();
     while began.elapsed() < length {
@@ -170,7 +170,7 @@ async fn phase(
     fallen.extend(network.fallen());
     let ended = fallen.contains(&at);
     let others_ended = fallen.iter().filter(|it| **it != at).count();
-    let said = if ended { last_words(&log, told_before)? } else { None };
+    let said = if ended { last_error_line(&log, told_before)? } else { None };
     let restart_ms = if ended { Some(millis(network.start(at).await?)) } else { None };
     let over = Instant::now();
     load.acknowledged_after(over, FLOWING).await?;
@@ -223,7 +223,7 @@ fn want(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
 }
 
 /// Returns the last error line in a node's log after byte offset `after`.
-fn last_words(log: &Path, after: u64) -> anyhow::Result<Option<String>> {
+fn last_error_line(log: &Path, after: u64) -> anyhow::Result<Option<String>> {
     let text = fs::read_to_string(log)?;
     let new = usize::try_from(after).ok().and_then(|after| text.get(after..)).unwrap_or(&text);
     Ok(new.lines().rfind(|line| line.contains("plantaod:") || line.contains("ERROR")).map(ToOwned::to_owned))
@@ -234,12 +234,12 @@ fn pid_of(node: &Node) -> anyhow::Result<u32> {
 }
 
 /// A resource limit on a node, in force until `end` lifts it.
-enum Squeeze {
+enum ResourceLimit {
     Descriptors { pid: Pid, before: Rlimit },
     Group(Group),
 }
 
-impl Squeeze {
+impl ResourceLimit {
     fn begin(shortage: Shortage, pid: u32) -> anyhow::Result<Self> {
         let entries = |what: &str| anyhow::Ok(fs::read_dir(format!("/proc/{pid}/{what}"))?.count() as u64);
         if shortage == Shortage::Descriptors {

@@ -26,10 +26,10 @@ const RUN: Duration = Duration::from_secs(10);
 const CAUGHT_UP: u64 = 100;
 const CATCH_UP_MAX: Duration = Duration::from_secs(1_800);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// A node may use `DISK_TIMES` the smallest size of rows plus snapshot on any node, plus `DISK_BESIDES` for the log between two
+/// A node may use `DISK_FACTOR_MAX` the smallest size of rows plus snapshot on any node, plus `DISK_SLACK_BYTES` for the log between two
 /// snapshots and for data that the engine has not compacted yet.
-const DISK_TIMES: u64 = 2;
-const DISK_BESIDES: u64 = 2 << 30;
+const DISK_FACTOR_MAX: u64 = 2;
+const DISK_SLACK_BYTES: u64 = 2 << 30;
 
 /// How far.
 #[derive(Debug, clap::Args)]
@@ -60,7 +60,7 @@ impl Disk {
     }
 
     const fn is_bounded(&self, live: u64) -> bool {
-        self.all() <= DISK_TIMES * live + DISK_BESIDES
+        self.all() <= DISK_FACTOR_MAX * live + DISK_SLACK_BYTES
     }
 }
 

@@ -148,14 +148,14 @@ async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<Ex
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
     let stored = with.fill(arguments.backlog + whole.as_secs() * 125_000).await?;
     say(&format!("{stored} images of {IMAGE_BYTES} bytes are on both units and wait for a line of {}", arguments.rate));
-    with.bulk_moves().await?;
+    with.wait_for_image_transfer().await?;
     say("pair  backlog  bookings      p50      p99      max   off-site has it after      waiting");
     let mut runs = Vec::new();
     for pair in 1..=arguments.pairs {
         let (a, b) = (Running::start(&without, arguments).await?, Running::start(&with, arguments).await?);
-        by_turns(&a.load, &b.load, WARM_UP).await;
+        alternate_load(&a.load, &b.load, WARM_UP).await;
         let begin = Instant::now();
-        by_turns(&a.load, &b.load, Duration::from_secs(arguments.seconds)).await;
+        alternate_load(&a.load, &b.load, Duration::from_secs(arguments.seconds)).await;
         for (running, with_backlog) in [(a, false), (b, true)] {
             let run = running.end(pair, with_backlog, begin).await?;
             show(&run);
@@ -171,7 +171,7 @@ async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<Ex
 }
 
 /// Alternates the load between the two clusters until each has had it for `each`.
-async fn by_turns(a: &Load, b: &Load, each: Duration) {
+async fn alternate_load(a: &Load, b: &Load, each: Duration) {
     let turns = each.as_millis().div_ceil(TURN.as_millis());
     for turn in 0..turns {
         let order = if turn % 2 == 0 { [a, b] } else { [b, a] };
@@ -233,7 +233,7 @@ impl Site {
     }
 
     /// Waits until images cross the slow link. Before that, no transfer could affect the bookings.
-    async fn bulk_moves(&self) -> anyhow::Result<()> {
+    async fn wait_for_image_transfer(&self) -> anyhow::Result<()> {
         let (start, deadline) = (self.backlog().await?, Instant::now() + BULK_WAIT_MAX);
         while self.backlog().await? >= start {
             if Instant::now() > deadline {

@@ -1,13 +1,13 @@
 //! The final checks of a run: replays the audit trail through the rules, and compares the result and every node's data with the
 //! history. The checks use only the client API, so they work with real processes and in the simulation.
 
-use super::oracle::{self, Entry, Finale, Noted, Replay};
+use super::oracle::{self, Entry, FinalState, Noted, Replay};
 use super::provisional::{self, Break};
 use super::watch::{self, Change, Screen};
 use super::{Findings, Lie, images};
 use crate::history::{Call, Outcome};
 use crate::model::refusal;
-use crate::workload::{Album, Clinic, agenda_of, record_of};
+use crate::workload::{Clinic, ImageLedger, agenda_of, record_of};
 use anyhow::Context;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_client::services::LINEARIZABLE;
@@ -34,7 +34,7 @@ pub(crate) struct End<'a> {
     pub(crate) calls: &'a [Call],
     pub(crate) seed: u64,
     /// The images that the workload uploaded and read.
-    pub(crate) album: Album,
+    pub(crate) album: ImageLedger,
     /// The number of nodes that store images.
     pub(crate) holders: usize,
     /// A client that watched all changes during the run.
@@ -66,8 +66,8 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
     replay.check_writes(&settled, findings);
     replay.check_reads(&settled, findings);
     provisional::check(end.calls, &settled, &replay, &end.breaks, findings);
-    oracle::check_noted(end.calls, &noted, &end.lies, findings);
-    images::check_looks(&end.album, &images_noted, &end.lies, findings);
+    oracle::check_reads_are_audited(end.calls, &noted, &end.lies, findings);
+    images::check_image_reads(&end.album, &images_noted, &end.lies, findings);
     images::check_all(end, findings).await?;
     end.screen.compare(&changes, findings).await;
     let records: Vec<Id> = replay.records().collect();
@@ -77,7 +77,7 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
         let Looked { finale, silent, trail } = looked?;
         let name = &finale.node;
         silent.into_iter().for_each(|what| findings.add("end", format!("{name} does not show {what}")));
-        replay.check_finale(&finale, findings);
+        replay.check_final_state(&finale, findings);
         findings.require(trail.whole && trail.entries > 0, "trail", || {
             format!("{name}: the trail is broken at {}", trail.broken_at)
         });
@@ -87,7 +87,7 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
 
 /// The data that one node returned at the end.
 struct Looked {
-    finale: Finale,
+    finale: FinalState,
     /// The reads that failed on this node, each with its error.
     silent: Vec<String>,
     trail: v1::VerifyTrailResponse,
@@ -95,7 +95,7 @@ struct Looked {
 
 async fn look(end: &End<'_>, (name, address): &(String, String), records: &[Id]) -> anyhow::Result<Looked> {
     let only = end.programs.only(address).context("a node is not among the endpoints")?;
-    let mut finale = Finale { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
+    let mut finale = FinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
     let mut silent = Vec::new();
     for unit in end.clinic.units() {
         match agenda_of(&only, *unit, end.whole).await {

@@ -33,7 +33,7 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
         if call.again || call.operation.is_local() || matches!(call.outcome, Outcome::Unfit { .. }) {
             continue;
         }
-        if says_nothing_of_its_object(call) {
+        if is_irrelevant_to_linearizability(call) {
             continue;
         }
         let (invoked_ns, returned_ns) = match call.outcome {
@@ -107,7 +107,7 @@ fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
 
 /// Whether the linearizability check skips a call. It skips forecasts and requests without an effect. It also skips a note for a
 /// patient whose provisional registration was lost, because the model of a record knows no patients.
-fn says_nothing_of_its_object(call: &Call) -> bool {
+fn is_irrelevant_to_linearizability(call: &Call) -> bool {
     match (&call.operation, &call.outcome) {
         (_, Outcome::Forecast(_) | Outcome::WithoutEffect) => true,
         (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN, .. }) => call.opts_in,

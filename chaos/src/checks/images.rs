@@ -2,7 +2,7 @@
 
 use super::end::End;
 use super::{Findings, Lie};
-use crate::workload::{Album, Look, Sight, look_at};
+use crate::workload::{ImageLedger, Look, Sight, look_at};
 use anyhow::Context;
 use bytes::Bytes;
 use plantao_chaos_common::seed::Chance;
@@ -29,7 +29,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub(crate) type Noted = BTreeMap<Id, u64>;
 
 /// Checks the image reads that clients made during the faults, and that the audit trail has each successful read.
-pub(crate) fn check_looks(album: &Album, noted: &Noted, lies: &[Lie], findings: &mut Findings) {
+pub(crate) fn check_image_reads(album: &ImageLedger, noted: &Noted, lies: &[Lie], findings: &mut Findings) {
     let stored = album.stored();
     let mut shown: BTreeMap<Id, u64> = BTreeMap::new();
     for Look { image, begun_ns, sight } in album.looks() {
@@ -76,7 +76,7 @@ pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow:
         for (name, address) in end.nodes.iter().cycle().skip(nth).take(end.nodes.len().min(NODES_EACH)) {
             let only = end.programs.only(address).context("a node is not among the endpoints")?;
             let part = if sights.is_empty() { 0..bytes.len() } else { piece(bytes.len(), &mut chance) };
-            let sight = last_look(&only, image, &bytes, &part).await;
+            let sight = read_image_with_retries(&only, image, &bytes, &part).await;
             let may_lack = stored.acknowledged_ns.is_none();
             findings.require(sight == Sight::Right || sight == Sight::Absent && may_lack, "images", || {
                 format!("{name}: at the end image {image}, acknowledged at {:?}, is {sight:?}", stored.acknowledged_ns)
@@ -99,7 +99,7 @@ fn piece(length: usize, chance: &mut Chance) -> Range<usize> {
 }
 
 /// Reads an image, retrying while it is unavailable. Without faults, a node replaces a corrupt copy by the second try.
-async fn last_look(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> Sight {
+async fn read_image_with_retries(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> Sight {
     let mut sight = Sight::NotToBeHad;
     for _ in 0..3 {
         sight = look_at(only, image, stored, part.clone()).await;

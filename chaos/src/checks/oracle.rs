@@ -39,7 +39,7 @@ pub(crate) struct Entry {
 
 /// The data that one node returns at the end of a run.
 #[derive(Clone, Debug)]
-pub(crate) struct Finale {
+pub(crate) struct FinalState {
     /// The node's name.
     pub(crate) node: String,
     /// Every booking of the workload's units, by id.
@@ -90,13 +90,13 @@ impl Replay {
             }
             findings.replayed += 1;
             match rules.decide(entry, operation) {
-                Ok(Ruled { refusal, version, changed })
+                Ok(RuleDecision { refusal, version, changed })
                     if refusal == entry.refusal && (refusal > 0 || version == entry.version) =>
                 {
                     let place = (entry.index, replay.effects.len());
                     replay.effects.extend(changed.then_some((entry.request, place)));
                 }
-                Ok(Ruled { refusal, version, .. }) => findings.add(
+                Ok(RuleDecision { refusal, version, .. }) => findings.add(
                     "rules",
                     format!(
                         "at {}: the network says refusal {} version {}, the rules say {refusal} and {version}",
@@ -258,7 +258,7 @@ impl Replay {
     }
 
     /// Checks that a node's final data equals the replay: every acknowledged write is present, and no refused one.
-    pub(crate) fn check_finale(&self, finale: &Finale, findings: &mut Findings) {
+    pub(crate) fn check_final_state(&self, finale: &FinalState, findings: &mut Findings) {
         findings.compared += 1;
         let expected: BTreeMap<Id, Booking> = self.bookings.iter().map(|(_, booking)| (booking.id, *booking)).collect();
         compare(&finale.node, "booking", &expected, &finale.bookings, findings);
@@ -376,7 +376,7 @@ fn heard_decision_in_time(call: &Call, life: Life) -> bool {
 pub(crate) type Noted = BTreeMap<(Id, u32), u64>;
 
 /// Checks that every read of a record is in the audit trail, unless the serving node's disk faked its syncs at that time.
-pub(crate) fn check_noted(calls: &[Call], noted: &Noted, lies: &[Lie], findings: &mut Findings) {
+pub(crate) fn check_reads_are_audited(calls: &[Call], noted: &Noted, lies: &[Lie], findings: &mut Findings) {
     let mut shown = Noted::new();
     for call in calls {
         if let (Operation::ReadRecord { record, .. }, Outcome::Record { version, as_of, .. }) =
@@ -395,7 +395,7 @@ pub(crate) fn check_noted(calls: &[Call], noted: &Noted, lies: &[Lie], findings:
 }
 
 /// The rules' decision on a request.
-struct Ruled {
+struct RuleDecision {
     /// The refusal code, or 0 if the request succeeded.
     refusal: u32,
     version: u32,
@@ -443,12 +443,12 @@ impl Rules {
         rules
     }
 
-    fn decide(&mut self, entry: &Entry, operation: &Operation) -> Result<Ruled, String> {
+    fn decide(&mut self, entry: &Entry, operation: &Operation) -> Result<RuleDecision, String> {
         let command = command(operation).ok_or_else(|| "a read has no place in the log".to_owned())?;
         self.apply(entry, Role::Integration, command)
     }
 
-    fn apply(&mut self, entry: &Entry, role: Role, command: Command) -> Result<Ruled, String> {
+    fn apply(&mut self, entry: &Entry, role: Role, command: Command) -> Result<RuleDecision, String> {
         let at = ClusterTime::saturating_from_millis(entry.at_ms);
         let envelope = Envelope {
             request_id: RequestId::from_bytes(*entry.request.as_bytes()),
@@ -463,11 +463,11 @@ impl Rules {
         let applied = apply(&self.0, log_id, &envelope).map_err(|fault| fault.to_string())?;
         self.0.write(&applied.changes);
         Ok(match applied.outcome {
-            Decided::Confirmed { version, changed, .. } => Ruled { refusal: 0, version, changed },
+            Decided::Confirmed { version, changed, .. } => RuleDecision { refusal: 0, version, changed },
             Decided::ConfirmedWithConflict { .. } | Decided::Batch(_) => {
-                Ruled { refusal: 0, version: 1, changed: true }
+                RuleDecision { refusal: 0, version: 1, changed: true }
             }
-            Decided::Rejected(rejection) => Ruled { refusal: rejection.code(), version: 0, changed: false },
+            Decided::Rejected(rejection) => RuleDecision { refusal: rejection.code(), version: 0, changed: false },
         })
     }
 

@@ -4,7 +4,7 @@
 use super::Findings;
 use super::provisional::{Break, may_be_lost};
 use crate::history::{Call, Fate, Operation, Outcome, Recorder};
-use crate::workload::{Album, Kept, node_of_clerk, number};
+use crate::workload::{ImageLedger, Kept, node_of_clerk, number};
 use anyhow::Context;
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -38,7 +38,7 @@ impl Outboxes<'_> {
     pub(crate) async fn close(
         &self,
         recorder: &Recorder,
-        album: &Album,
+        album: &ImageLedger,
         now_ns: impl Fn() -> u64,
         findings: &mut Findings,
     ) -> anyhow::Result<()> {
@@ -100,7 +100,7 @@ impl Outboxes<'_> {
     }
 
     /// No consent ends in this workload, so nothing can refuse a file.
-    fn check_files(&self, album: &Album, fates: &BTreeMap<Id, Fate>, now_ns: u64, findings: &mut Findings) {
+    fn check_files(&self, album: &ImageLedger, fates: &BTreeMap<Id, Fate>, now_ns: u64, findings: &mut Findings) {
         for Kept { image, client, begun_ns, answered_ns } in album.kept() {
             findings.provisional.files += 1;
             match fates.get(&provisional_request_id(image)) {

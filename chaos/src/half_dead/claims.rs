@@ -13,7 +13,11 @@ const RESTART_PAUSE: Duration = Duration::from_secs(5);
 const CONTACT: Duration = Duration::from_secs(8);
 
 /// Plays an intermittent fault. The outages add up to more than `notices.after`, but each single outage is shorter.
-pub(super) async fn come_and_go(clinic: &mut Clinic, fault: Fault, faults: &[Fault]) -> anyhow::Result<Vec<String>> {
+pub(super) async fn play_intermittent_fault(
+    clinic: &mut Clinic,
+    fault: Fault,
+    faults: &[Fault],
+) -> anyhow::Result<Vec<String>> {
     let (turns, away) = if fault.ailment == Ailment::Restarts { (6, RESTART_PAUSE) } else { (4, FRESH) };
     let (name, mut broken) = (NODES[fault.at], Vec::new());
     for _ in 0..turns {
@@ -22,7 +26,7 @@ pub(super) async fn come_and_go(clinic: &mut Clinic, fault: Fault, faults: &[Fau
         if away >= FRESH && clinic.status().await?.holds("saves", fault.at) {
             broken.push(format!("{name} is cut off, and status says that it saves"));
         }
-        clinic.relent(fault).await?;
+        clinic.end_outage(fault).await?;
         sleep(CONTACT).await;
     }
     // If another node's disk stores nothing, each outage stops the whole cluster, which is a different incident.

@@ -107,7 +107,7 @@ impl Clinic {
         let mail_relays = relays.collect::<anyhow::Result<_>>()?;
         let operator = Operator::of(&site.network, &plantao).through([wires.words(OFFICE), resolver(&site)].concat());
         set_name_servers(&site, &[true])?;
-        go_by_names(&mut site, settings).await?;
+        restart_with_dns_names(&mut site, settings).await?;
 
         site.network.publish()?;
         site.network.issue(PAGE_IDENTITY, Scope::Network, identity::Kind::Web)?;
@@ -178,7 +178,7 @@ impl Clinic {
     }
 
     /// Ends one outage of an intermittent fault.
-    pub(super) async fn relent(&mut self, Fault { ailment, at }: Fault) -> anyhow::Result<()> {
+    pub(super) async fn end_outage(&mut self, Fault { ailment, at }: Fault) -> anyhow::Result<()> {
         if ailment == Ailment::Restarts {
             return self.power_on(at).await;
         }
@@ -305,7 +305,7 @@ impl Drop for Clinic {
 }
 
 /// Restarts each node with the site's resolver, and with a name in place of its address.
-async fn go_by_names(site: &mut Site, settings: &[String]) -> anyhow::Result<()> {
+async fn restart_with_dns_names(site: &mut Site, settings: &[String]) -> anyhow::Result<()> {
     site.network.stop_all().await?;
     for (at, name) in NODES.into_iter().enumerate() {
         let port = site.wires()?.endpoints(at).called_at.port();

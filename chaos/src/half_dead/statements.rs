@@ -48,7 +48,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
         }
         struck = Instant::now();
         if fault.ailment.comes_and_goes() {
-            broken.extend(claims::come_and_go(clinic, *fault, faults).await?);
+            broken.extend(claims::play_intermittent_fault(clinic, *fault, faults).await?);
         } else {
             clinic.strike(*fault).await?;
         }

@@ -5,7 +5,7 @@ use plantao_domain::planted::Bug;
 
 /// The faults and the workload of a run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Weather {
+pub(super) struct FaultScenario {
     pub(super) profile: &'static str,
     /// Listed explicitly, so that a new kind of fault does not change the run of a seed.
     pub(super) faults: &'static [Kind],
@@ -15,7 +15,7 @@ pub(super) struct Weather {
     pub(super) all_careless: bool,
 }
 
-impl Weather {
+impl FaultScenario {
     pub(super) const STORM: Self = Self {
         profile: Profile::Storm.name(),
         faults: &[
@@ -57,7 +57,7 @@ impl Weather {
 pub(super) struct Trap {
     /// The name of the check that must report the violation.
     pub(super) check: &'static str,
-    pub(super) weather: Weather,
+    pub(super) weather: FaultScenario,
     /// The seed that last caught the bug, which runs first. If a change to the node makes it miss, the search only takes longer.
     pub(super) seed: u64,
 }
@@ -66,74 +66,74 @@ impl Trap {
     pub(super) const fn of(bug: Bug) -> Self {
         let (check, weather, seed) = match bug {
             // Consensus
-            Bug::AckBeforeFlush => ("durable majority", Weather::STORM, 1),
-            Bug::VoteNotSaved => ("durable votes", Weather::STORM, 1),
-            Bug::VoteForgotten => ("stopped", Weather::STORM, 1),
-            Bug::LastEntryDropped => ("stopped", Weather::STORM, 1),
-            Bug::TruncateSkipped => ("stopped", Weather::STORM, 1),
-            Bug::CommitSavedTooFar => ("saved commit", Weather::CALM, 1),
-            Bug::CommitOnArrival => ("leader completeness", Weather::STORM, 2),
-            Bug::VoteForShorterLog => ("leader completeness", Weather::STORM, 1),
-            Bug::ReadOnOwnWord => ("linearizable", Weather::CUTS, 3),
-            Bug::LostIsNotDone => ("honest", Weather::STORM, 1),
-            Bug::RetryUnderNewId => ("acknowledged", Weather::STORM, 1),
-            Bug::OwnJumpIgnored => ("steady time", Weather::CLOCKS, 1),
+            Bug::AckBeforeFlush => ("durable majority", FaultScenario::STORM, 1),
+            Bug::VoteNotSaved => ("durable votes", FaultScenario::STORM, 1),
+            Bug::VoteForgotten => ("stopped", FaultScenario::STORM, 1),
+            Bug::LastEntryDropped => ("stopped", FaultScenario::STORM, 1),
+            Bug::TruncateSkipped => ("stopped", FaultScenario::STORM, 1),
+            Bug::CommitSavedTooFar => ("saved commit", FaultScenario::CALM, 1),
+            Bug::CommitOnArrival => ("leader completeness", FaultScenario::STORM, 2),
+            Bug::VoteForShorterLog => ("leader completeness", FaultScenario::STORM, 1),
+            Bug::ReadOnOwnWord => ("linearizable", FaultScenario::CUTS, 3),
+            Bug::LostIsNotDone => ("honest", FaultScenario::STORM, 1),
+            Bug::RetryUnderNewId => ("acknowledged", FaultScenario::STORM, 1),
+            Bug::OwnJumpIgnored => ("steady time", FaultScenario::CLOCKS, 1),
             // Members
-            Bug::ChainNotCompared => ("forked", Weather::MEMBERS, 1),
-            Bug::FilesNotAsked => ("readable", Weather::MEMBERS, 1),
-            Bug::SitesNotAsked => ("sites", Weather::MEMBERS, 1),
+            Bug::ChainNotCompared => ("forked", FaultScenario::MEMBERS, 1),
+            Bug::FilesNotAsked => ("readable", FaultScenario::MEMBERS, 1),
+            Bug::SitesNotAsked => ("sites", FaultScenario::MEMBERS, 1),
             // State
-            Bug::FollowerSkips => ("digest", Weather::CALM, 1),
-            Bug::ConfirmedNotWritten => ("linearizable", Weather::CALM, 1),
-            Bug::GroupSeesOldRows => ("digest", Weather::CALM, 1),
-            Bug::InstallSkipped => ("digest", Weather::AWAY, 1),
-            Bug::SnapshotSkipsOne => ("digest", Weather::STORM, 1),
-            Bug::RowCacheStale => ("linearizable", Weather::CALM, 1),
-            Bug::WindowCacheStale => ("linearizable", Weather::CALM, 1),
-            Bug::DigestForgotten => ("digest", Weather::STORM, 1),
-            Bug::BatchTorn => ("digest", Weather::CALM, 1),
-            Bug::CheckpointUnsynced => ("durable checkpoint", Weather::CALM, 1),
+            Bug::FollowerSkips => ("digest", FaultScenario::CALM, 1),
+            Bug::ConfirmedNotWritten => ("linearizable", FaultScenario::CALM, 1),
+            Bug::GroupSeesOldRows => ("digest", FaultScenario::CALM, 1),
+            Bug::InstallSkipped => ("digest", FaultScenario::AWAY, 1),
+            Bug::SnapshotSkipsOne => ("digest", FaultScenario::STORM, 1),
+            Bug::RowCacheStale => ("linearizable", FaultScenario::CALM, 1),
+            Bug::WindowCacheStale => ("linearizable", FaultScenario::CALM, 1),
+            Bug::DigestForgotten => ("digest", FaultScenario::STORM, 1),
+            Bug::BatchTorn => ("digest", FaultScenario::CALM, 1),
+            Bug::CheckpointUnsynced => ("durable checkpoint", FaultScenario::CALM, 1),
             // Images
-            Bug::ReceiptBeforeSync => ("two sites", Weather::CALM, 1),
-            Bug::NameNotSynced => ("two sites", Weather::CALM, 1),
-            Bug::ScrubBlind => ("rot", Weather::ROT, 2),
-            Bug::RepairForgets => ("copies of images", Weather::STORM, 1),
-            Bug::EpochIgnored => ("receipts", Weather::CARELESS, 3),
-            Bug::OneSiteEnough => ("two sites", Weather::STORM, 2),
-            Bug::NamedUnlinked => ("receipts", Weather::CARELESS, 4),
+            Bug::ReceiptBeforeSync => ("two sites", FaultScenario::CALM, 1),
+            Bug::NameNotSynced => ("two sites", FaultScenario::CALM, 1),
+            Bug::ScrubBlind => ("rot", FaultScenario::ROT, 2),
+            Bug::RepairForgets => ("copies of images", FaultScenario::STORM, 1),
+            Bug::EpochIgnored => ("receipts", FaultScenario::CARELESS, 3),
+            Bug::OneSiteEnough => ("two sites", FaultScenario::STORM, 2),
+            Bug::NamedUnlinked => ("receipts", FaultScenario::CARELESS, 4),
             // Rules
-            Bug::OverlapRoom => ("double booking", Weather::CALM, 1),
-            Bug::OverlapProfessional => ("double booking", Weather::CALM, 1),
-            Bug::OverlapPatient => ("double booking", Weather::CALM, 1),
-            Bug::ClosedInterval => ("linearizable", Weather::CALM, 1),
-            Bug::CancelledHolds => ("linearizable", Weather::CALM, 1),
-            Bug::MoveKeepsOldSlot => ("linearizable", Weather::CALM, 1),
-            Bug::StaleBooking => ("linearizable", Weather::CALM, 1),
-            Bug::StaleRecord => ("linearizable", Weather::CALM, 1),
-            Bug::OutcomeNotKept => ("repetition", Weather::CALM, 1),
-            Bug::OutcomePurgedEarly => ("once", Weather::LOST_ANSWERS, 1),
-            Bug::RepeatRefused => ("repetition", Weather::CALM, 1),
-            Bug::ExpiredApplied => ("once", Weather::STORM, 1),
-            Bug::AuditRowMissing => ("trail", Weather::CALM, 1),
-            Bug::AuditChainBroken => ("trail", Weather::CALM, 1),
+            Bug::OverlapRoom => ("double booking", FaultScenario::CALM, 1),
+            Bug::OverlapProfessional => ("double booking", FaultScenario::CALM, 1),
+            Bug::OverlapPatient => ("double booking", FaultScenario::CALM, 1),
+            Bug::ClosedInterval => ("linearizable", FaultScenario::CALM, 1),
+            Bug::CancelledHolds => ("linearizable", FaultScenario::CALM, 1),
+            Bug::MoveKeepsOldSlot => ("linearizable", FaultScenario::CALM, 1),
+            Bug::StaleBooking => ("linearizable", FaultScenario::CALM, 1),
+            Bug::StaleRecord => ("linearizable", FaultScenario::CALM, 1),
+            Bug::OutcomeNotKept => ("repetition", FaultScenario::CALM, 1),
+            Bug::OutcomePurgedEarly => ("once", FaultScenario::LOST_ANSWERS, 1),
+            Bug::RepeatRefused => ("repetition", FaultScenario::CALM, 1),
+            Bug::ExpiredApplied => ("once", FaultScenario::STORM, 1),
+            Bug::AuditRowMissing => ("trail", FaultScenario::CALM, 1),
+            Bug::AuditChainBroken => ("trail", FaultScenario::CALM, 1),
             // Keys and erasure
-            Bug::RewrapSkipsKey => ("key lost", Weather::CALM, 1),
-            Bug::EraseTakesAnother => ("unconfirmed erasure", Weather::STORM, 1),
+            Bug::RewrapSkipsKey => ("key lost", FaultScenario::CALM, 1),
+            Bug::EraseTakesAnother => ("unconfirmed erasure", FaultScenario::STORM, 1),
             // Reads and answers
-            Bug::ReadWithoutIndex => ("order", Weather::CALM, 1),
-            Bug::ReadWithoutWaiting => ("order", Weather::CALM, 1),
-            Bug::ReadNotNoted => ("noted", Weather::CALM, 1),
-            Bug::AgendaOfTwoTimes => ("reads", Weather::CALM, 2),
-            Bug::AsOfAhead => ("reads", Weather::CALM, 1),
-            Bug::OlderVersionShown => ("reads", Weather::CALM, 1),
-            Bug::WatchSkips => ("watch", Weather::CALM, 1),
-            Bug::RefusalAsDone => ("acknowledged", Weather::CALM, 1),
-            Bug::EarlierIndexTold => ("acknowledged", Weather::CALM, 1),
-            Bug::ProvisionalVersionPlain => ("rules", Weather::CUTS, 1),
-            Bug::ForecastKeyKept => ("notes", Weather::CUTS, 1),
-            Bug::TrailNotSearched => ("once", Weather::CUTS, 1),
-            Bug::OutboxNotSynced => ("outbox lost", Weather::CUTS_AND_POWER, 1),
-            Bug::ContentNotSealed => ("plaintext", Weather::CALM, 1),
+            Bug::ReadWithoutIndex => ("order", FaultScenario::CALM, 1),
+            Bug::ReadWithoutWaiting => ("order", FaultScenario::CALM, 1),
+            Bug::ReadNotNoted => ("noted", FaultScenario::CALM, 1),
+            Bug::AgendaOfTwoTimes => ("reads", FaultScenario::CALM, 2),
+            Bug::AsOfAhead => ("reads", FaultScenario::CALM, 1),
+            Bug::OlderVersionShown => ("reads", FaultScenario::CALM, 1),
+            Bug::WatchSkips => ("watch", FaultScenario::CALM, 1),
+            Bug::RefusalAsDone => ("acknowledged", FaultScenario::CALM, 1),
+            Bug::EarlierIndexTold => ("acknowledged", FaultScenario::CALM, 1),
+            Bug::ProvisionalVersionPlain => ("rules", FaultScenario::CUTS, 1),
+            Bug::ForecastKeyKept => ("notes", FaultScenario::CUTS, 1),
+            Bug::TrailNotSearched => ("once", FaultScenario::CUTS, 1),
+            Bug::OutboxNotSynced => ("outbox lost", FaultScenario::CUTS_AND_POWER, 1),
+            Bug::ContentNotSealed => ("plaintext", FaultScenario::CALM, 1),
         };
         Self { check, weather, seed }
     }

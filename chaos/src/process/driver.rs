@@ -2,8 +2,8 @@
 
 use super::Place;
 use super::cuts::Cuts;
-use super::mending::{Copied, Mending};
-use super::mishaps::{CalledAt, Twin};
+use super::mending::{Copied, RepairState};
+use super::mishaps::{PeerEndpoint, Twin};
 use super::nat::{self, Layout};
 use super::site::Site;
 use crate::checks::{Findings, Lie};
@@ -54,7 +54,7 @@ pub(super) struct Driver<'a> {
     /// Counters for the report: the fate of unsynced changes at power cuts, and the disk calls that hit a fault.
     pub(super) disks: BTreeMap<String, u64>,
     cuts: Cuts,
-    pub(super) mending: Mending,
+    pub(super) mending: RepairState,
     twin: Option<Twin>,
     /// Describes each time that the cluster had no leader although the fault was over.
     pub(super) leaderless: Vec<String>,
@@ -64,7 +64,7 @@ pub(super) struct Driver<'a> {
 }
 
 /// The driver's results after the last fault.
-pub(super) struct Concluded {
+pub(super) struct DriverResults {
     pub(super) spans: Vec<Span>,
     /// The periods in which a node's disk lost durable data.
     pub(super) lies: Vec<Lie>,
@@ -87,7 +87,7 @@ impl<'a> Driver<'a> {
             paused: BTreeSet::new(),
             disks: BTreeMap::new(),
             cuts: Cuts::default(),
-            mending: Mending::default(),
+            mending: RepairState::default(),
             twin: None,
             leaderless: Vec::new(),
             chance,
@@ -154,9 +154,9 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    pub(super) fn conclude(self) -> Concluded {
+    pub(super) fn conclude(self) -> DriverResults {
         let Self { spans, mending, memory_bytes, disks, .. } = self;
-        Concluded { spans: spans.into_values().collect(), lies: mending.lies, memory_bytes, disks }
+        DriverResults { spans: spans.into_values().collect(), lies: mending.lies, memory_bytes, disks }
     }
 
     async fn wait(&mut self, at_ms: u64, findings: &mut Findings) -> anyhow::Result<()> {
@@ -229,10 +229,10 @@ impl<'a> Driver<'a> {
         };
         let is_stopped = nodes.iter().any(|at| self.down.contains(at) || self.paused.contains(at));
         let others = || self.active.keys().filter_map(|other| self.spans.get(other));
-        if self.mending.is_under_way || others().any(|span| span.fault.wants_to_be_alone()) {
+        if self.mending.is_under_way || others().any(|span| span.fault.must_run_alone()) {
             return Ok(Some("one copy may have lost something"));
         }
-        if fault.wants_to_be_alone() && (others().next().is_some() || !self.down.is_empty()) {
+        if fault.must_run_alone() && (others().next().is_some() || !self.down.is_empty()) {
             return Ok(Some("something else is wrong"));
         }
         if self.site.layout == Layout::Nat && nat::ends_the_hub(&fault, nodes) {
@@ -359,11 +359,11 @@ impl<'a> Driver<'a> {
             }
             Fault::NewAddress(_) => {
                 for at in nodes {
-                    self.site.relocate(&[(*at, CalledAt::moved(*at))]).await?;
+                    self.site.relocate(&[(*at, PeerEndpoint::moved(*at))]).await?;
                 }
             }
             Fault::SwappedAddresses { one, other } => {
-                self.site.relocate(&[(one, CalledAt::of(other)), (other, CalledAt::of(one))]).await?;
+                self.site.relocate(&[(one, PeerEndpoint::of(other)), (other, PeerEndpoint::of(one))]).await?;
             }
             Fault::StalledTransfer { stall_ms } => self.stalled_transfer(Duration::from_millis(stall_ms)).await?,
             Fault::Rot(_) => {
@@ -441,7 +441,7 @@ impl<'a> Driver<'a> {
                 }
             }
             Fault::NewAddress(_) | Fault::SwappedAddresses { .. } => {
-                let homes: Vec<_> = nodes.iter().map(|at| (*at, CalledAt::of(*at))).collect();
+                let homes: Vec<_> = nodes.iter().map(|at| (*at, PeerEndpoint::of(*at))).collect();
                 self.site.relocate(&homes).await?;
             }
             _ => {}
@@ -455,7 +455,7 @@ impl<'a> Driver<'a> {
                 Fault::DiskFull(_) | Fault::DiskLow { .. } => self.site.make_room(at)?,
                 Fault::LyingSync(_) => {
                     self.site.network.kill(at).await?;
-                    self.note_lie(at, from_ns);
+                    self.record_lost_writes(at, from_ns);
                     self.lose(&[at], Kept::Nothing)?;
                     self.site.order(at, "heal")?;
                     self.down.insert(at);
@@ -483,7 +483,7 @@ impl<'a> Driver<'a> {
                 self.site.network.spawn(at)?;
             }
         }
-        if fault.wants_to_be_alone() {
+        if fault.must_run_alone() {
             self.mending.begin();
         }
         self.cut()

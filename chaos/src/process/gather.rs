@@ -6,7 +6,7 @@ use crate::checks::needles::{Needle, search as search_files};
 use crate::checks::watch::Screen;
 use crate::checks::{Findings, Lie};
 use crate::history::{Call, Outcome};
-use crate::workload::{Album, Clinic, NEEDLE};
+use crate::workload::{Clinic, ImageLedger, NEEDLE};
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
 use std::fs::{self, File};
@@ -25,7 +25,7 @@ pub(super) struct Gathered<'a> {
     pub(super) clinic: &'a Clinic,
     pub(super) calls: &'a [Call],
     pub(super) seed: u64,
-    pub(super) album: Album,
+    pub(super) album: ImageLedger,
     pub(super) screen: Screen,
     /// Start and end of the range of days in which clients booked.
     pub(super) whole: (i64, i64),

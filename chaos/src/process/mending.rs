@@ -39,7 +39,7 @@ const LEAD_CLAIMED_MAX: Duration = Duration::from_secs(3);
 
 /// The repair work that remains after a fault that must run alone.
 #[derive(Default)]
-pub(super) struct Mending {
+pub(super) struct RepairState {
     /// True until every node is back in its intended role.
     pub(super) is_under_way: bool,
     /// The cluster does not count as repaired before this time.
@@ -58,7 +58,7 @@ pub(super) struct Copied {
     pub(super) files: PathBuf,
 }
 
-impl Mending {
+impl RepairState {
     /// Starts or extends the repair after a fault, and gives the affected nodes time to notice that they lack data.
     pub(super) fn begin(&mut self) {
         self.is_under_way = true;
@@ -98,7 +98,7 @@ impl Driver<'_> {
             return Ok(());
         };
         self.site.network.kill(at).await?;
-        self.note_lie(at, made_ns);
+        self.record_lost_writes(at, made_ns);
         tokio::time::sleep(AWAY).await;
         self.site.put_back(at, &files)?;
         self.site.network.spawn(at)?;
@@ -107,7 +107,7 @@ impl Driver<'_> {
     }
 
     /// Records that the disk of a stopped node has lost everything written since `from_ns`.
-    pub(super) fn note_lie(&mut self, at: usize, from_ns: u64) {
+    pub(super) fn record_lost_writes(&mut self, at: usize, from_ns: u64) {
         let node = self.site.network.nodes()[at].id();
         self.mending.lies.push(Lie { node, from_ns, to_ns: self.place.now_ns() });
     }

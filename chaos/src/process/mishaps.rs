@@ -15,12 +15,12 @@ use tokio::process::{Child, Command};
 
 /// The host and port at which peers connect to a node.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct CalledAt {
+pub(super) struct PeerEndpoint {
     host: usize,
     port: u16,
 }
 
-impl CalledAt {
+impl PeerEndpoint {
     /// The original peer port on this host.
     pub(super) const fn of(host: usize) -> Self {
         Self { host, port: 7_402 }
@@ -93,7 +93,7 @@ impl Site {
     }
 
     /// Restarts each listed node so that its peers can reach it only at the address paired with it.
-    pub(super) async fn relocate(&mut self, nodes: &[(usize, CalledAt)]) -> anyhow::Result<()> {
+    pub(super) async fn relocate(&mut self, nodes: &[(usize, PeerEndpoint)]) -> anyhow::Result<()> {
         for (at, _) in nodes {
             self.network.kill(*at).await?;
         }

@@ -15,9 +15,9 @@ use crate::checks::{self, Findings};
 use crate::faults::{Kind, schedule};
 use crate::history::Recorder;
 use crate::report;
-use crate::run::{Course, Run, Story};
-use crate::workload::{Album, Clinic, Photographer, Program, Shape, World};
-use driver::{Concluded, Driver};
+use crate::run::{Run, RunTimeline, Story};
+use crate::workload::{Clinic, ImageLedger, Photographer, Program, Shape, World};
+use driver::{Driver, DriverResults};
 use plantao_chaos_common::ground::{Standing, nanos, say};
 use plantao_chaos_common::seed::Chance;
 use plantao_client::retry::RetryPolicy;
@@ -61,7 +61,7 @@ impl World for Place {
 
 /// Runs one seed.
 pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyhow::Result<Story> {
-    let means = site::Means::find(&arguments.faults, arguments.layout)?;
+    let means = site::FaultCapabilities::find(&arguments.faults, arguments.layout)?;
     let mut site = Site::make(standing, &means, seed).await?;
     let story = Box::pin(unfold(arguments, seed, &means, &mut site)).await;
     // Save the nodes' logs: dropping the site deletes them, and nothing else explains the failure.
@@ -74,7 +74,7 @@ pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyh
     story
 }
 
-async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site) -> anyhow::Result<Story> {
+async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, site: &mut Site) -> anyhow::Result<Story> {
     let mut connect = ConnectOptions::default();
     connect.retry =
         RetryPolicy { read_deadline: Duration::from_secs(4), attempt_timeout: Duration::from_secs(2), ..connect.retry };
@@ -91,7 +91,7 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site
         let program = Program::new(&place, number, seed, &shape, &clinic, &recorder);
         programs.spawn(Box::pin(program.run(Arc::clone(&stop))));
     }
-    let album = Album::default();
+    let album = ImageLedger::default();
     for number in 1..=PHOTOGRAPHERS {
         let photographer = Photographer::new(&place, number, seed, &clinic, &album);
         programs.spawn(Box::pin(photographer.run(Arc::clone(&stop))));
@@ -111,7 +111,7 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site
     driver.heal(&mut findings).await?;
     let healed_ns = place.now_ns();
     alive(&place, &recorder, healed_ns, &mut findings).await;
-    let Concluded { spans, lies, memory_bytes, disks } = driver.conclude();
+    let DriverResults { spans, lies, memory_bytes, disks } = driver.conclude();
     stop.store(true, Ordering::Relaxed);
     while let Some(ended) = programs.join_next().await {
         ended?;
@@ -132,7 +132,7 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site
     let memory_max = site::MEMORY_BYTES_MAX;
     findings.require(memory_bytes <= memory_max, "memory", || format!("a node took {memory_bytes} bytes"));
     let (without, logs) = (means.without(), gather::logs(site)?);
-    let course = Course { calls, spans, began_ns, healed_ns, ended_ns };
+    let course = RunTimeline { calls, spans, began_ns, healed_ns, ended_ns };
     Ok(Story { course, findings, memory_bytes, disks, without, logs })
 }
 

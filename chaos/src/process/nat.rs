@@ -57,7 +57,7 @@ impl Site {
 
 /// Whether the fault permanently removes the only reachable node. No software could reconnect the units after that.
 pub(super) fn ends_the_hub(fault: &Fault, nodes: &[usize]) -> bool {
-    fault.wants_to_be_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&HUB)
+    fault.must_run_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&HUB)
 }
 
 fn rules(wires: &Wires, at: usize, computers: usize) -> String {

@@ -55,7 +55,7 @@ const FILTERED: &[Kind] =
 
 /// The kinds of fault that this machine and this user can inject.
 #[derive(Clone, Debug)]
-pub(super) struct Means {
+pub(super) struct FaultCapabilities {
     wanted: Vec<Kind>,
     layout: Layout,
     is_root: bool,
@@ -65,7 +65,7 @@ pub(super) struct Means {
     lacks_lossy: Option<&'static str>,
 }
 
-impl Means {
+impl FaultCapabilities {
     /// Detects the available privileges and programs.
     ///
     /// # Errors
@@ -158,16 +158,16 @@ impl Site {
     /// # Errors
     /// [`Cannot`] if one of the kinds is unavailable.
     pub(crate) async fn able_to(kinds: &[Kind], standing: &Standing, what: &str) -> anyhow::Result<Self> {
-        let means = Means::find(&[], Layout::Direct)?;
+        let means = FaultCapabilities::find(&[], Layout::Direct)?;
         if let Some(lack) = kinds.iter().find_map(|kind| means.lacks(*kind)) {
             return Err(Cannot::Refused { command: what.to_owned(), said: format!("it needs {lack}") }.into());
         }
         let clock = means.clock.clone().filter(|_| kinds.contains(&Kind::Clock));
-        Self::make(standing, &Means { wanted: kinds.to_vec(), clock, ..means }, 0).await
+        Self::make(standing, &FaultCapabilities { wanted: kinds.to_vec(), clock, ..means }, 0).await
     }
 
     /// Creates and starts the cluster.
-    pub(super) async fn make(standing: &Standing, means: &Means, seed: u64) -> anyhow::Result<Self> {
+    pub(super) async fn make(standing: &Standing, means: &FaultCapabilities, seed: u64) -> anyhow::Result<Self> {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
         let directory = &standing.directory;
@@ -353,7 +353,7 @@ mod tests {
 
     #[test]
     fn unavailable_fault_is_skipped_with_a_reason_and_refused_if_requested() {
-        let means = |wanted: &[Kind], is_root, has_filter| Means {
+        let means = |wanted: &[Kind], is_root, has_filter| FaultCapabilities {
             wanted: wanted.to_vec(),
             layout: Layout::Nat,
             is_root,
@@ -369,7 +369,7 @@ mod tests {
         assert_eq!(root.without(), [needs("clock"), needs("clocks")]);
         assert_eq!(means(&[Kind::Loss], true, true).kinds(), [Kind::Loss]);
         assert!(means(&[Kind::Loss], true, false).lacks(Kind::Loss).unwrap().contains("nft"));
-        let without = Means { lacks_lossy: Some("/dev/fuse"), ..means(&[], true, true) };
+        let without = FaultCapabilities { lacks_lossy: Some("/dev/fuse"), ..means(&[], true, true) };
         assert!(without.without().contains(&"torn: needs /dev/fuse".to_owned()));
         assert!(!without.kinds().into_iter().any(Kind::needs_lossy_disk));
     }

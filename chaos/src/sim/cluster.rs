@@ -191,7 +191,7 @@ impl Running {
     }
 
     /// Whether the node is suspended because its data differ from a majority's, or reports that the nodes' data differ.
-    pub(super) fn is_accused(&self) -> bool {
+    pub(super) fn reports_divergence(&self) -> bool {
         let _own_time = self.runtime.enter();
         self.consensus.recognition().suspension() == Some(Suspension::Outvoted)
             || !self.consensus.chains().undecided().is_empty()

@@ -60,12 +60,12 @@ impl Cluster {
         self.renewed.borrow_mut().insert(id);
         let lie = Lie { node: machine.number(), from_ns: copy.made_ns, to_ns: nanos(sim.elapsed()) };
         self.lies.borrow_mut().push(lie);
-        self.part_from_outbox(id, sim.elapsed(), Cause::PutBack { copied_ns: copy.made_ns });
+        self.record_outbox_break(id, sim.elapsed(), Cause::PutBack { copied_ns: copy.made_ns });
         Ok(())
     }
 
     /// Whether losing the directories of these nodes would lose an image. Reads many chunks, so do not call it on every tick.
-    pub(crate) fn have_only_copies(&self, nodes: &[u64]) -> io::Result<bool> {
+    pub(crate) fn hold_last_image_copies(&self, nodes: &[u64]) -> io::Result<bool> {
         let (theirs, others): (Vec<u64>, Vec<u64>) = self.machines.keys().partition(|id| nodes.contains(id));
         let others: Vec<PathBuf> = others.into_iter().map(|id| self.chunk_directory(id)).collect();
         let mut holders: BTreeMap<PathBuf, usize> = BTreeMap::new();
@@ -98,7 +98,7 @@ impl Cluster {
         let number = machine.number();
         // The records of reads that the node has made since its rollback are lost too.
         if let Some(lie) = self.lies.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
-            self.part_from_outbox(id, sim.elapsed(), Cause::SetAside { old_since_ns: lie.to_ns });
+            self.record_outbox_break(id, sim.elapsed(), Cause::SetAside { old_since_ns: lie.to_ns });
             lie.to_ns = nanos(sim.elapsed());
         }
         let aside = data.with_file_name(format!("data-{number}"));
@@ -138,7 +138,7 @@ impl Cluster {
         for (id, _) in nodes {
             let place = self.place(*id);
             self.crash(sim, *id, random);
-            self.part_from_outbox(*id, sim.elapsed(), Cause::Moved);
+            self.record_outbox_break(*id, sim.elapsed(), Cause::Moved);
             self.tenants.borrow_mut().remove(&place);
         }
         for (id, place) in nodes {

@@ -8,7 +8,7 @@
 
 use super::cluster::{Cluster, SPARE, host};
 use super::copies::Copy;
-use super::operator::{Desk, Errand};
+use super::operator::{Desk, OperatorTask};
 use crate::faults::{Fault, Kind, Planned, Whom};
 use crate::history::Recorder;
 use crate::run::Span;
@@ -52,7 +52,7 @@ const AIMING_MAX: Duration = Duration::from_secs(1);
 /// The effects of a fault that must run alone become visible within this time.
 const SHOWN: Duration = Duration::from_secs(2);
 /// A leader with this uptime has heard from every node. Between a node and its clone, it keeps the one that it heard first.
-const FAMILIAR: Duration = Duration::from_secs(3);
+const LEADER_UPTIME_MIN: Duration = Duration::from_secs(3);
 /// How often a pending rollback checks whether other nodes have copies of all images.
 const COPIED_EVERY: Duration = Duration::from_secs(1);
 
@@ -132,7 +132,7 @@ impl Injector {
         self.mend(sim);
         while let Some(planned) = self.next.filter(|planned| Duration::from_millis(planned.from_ms) + self.late <= now)
         {
-            if !self.may_begin(&planned.fault, sim.elapsed()) || self.is_aiming(planned.fault, now) {
+            if !self.may_begin(&planned.fault, sim.elapsed()) || self.waits_for_lost_response(planned.fault, now) {
                 self.late = now.saturating_sub(Duration::from_millis(planned.from_ms));
                 break;
             }
@@ -169,7 +169,7 @@ impl Injector {
             if self.cluster.running.borrow().contains_key(&id) {
                 self.cluster.crash(sim, id, &mut self.random);
                 let outbox = self.cluster.set_aside(sim, id).expect(FILES);
-                self.desk.ask(Errand::Import(outbox));
+                self.desk.ask(OperatorTask::Import(outbox));
                 self.cluster.bounce(sim, id);
             }
         }
@@ -179,7 +179,7 @@ impl Injector {
         let at_once = usize::try_from(self.cluster.options.voters().saturating_sub(1) / 2).unwrap_or(1);
         let count = at_once.min(self.returning.len());
         let nodes: Vec<u64> = self.returning[..count].iter().map(|(id, _)| *id).collect();
-        if self.cluster.have_only_copies(&nodes).expect(FILES) {
+        if self.cluster.hold_last_image_copies(&nodes).expect(FILES) {
             self.whole_from = sim.elapsed() + COPIED_EVERY;
             return;
         }
@@ -218,16 +218,16 @@ impl Injector {
     /// A fault that must run alone waits until the cluster is healthy, and other faults wait until the cluster has recovered from
     /// it.
     fn may_begin(&self, fault: &Fault, now: Duration) -> bool {
-        let is_free = !self.is_mending && !self.active.iter().any(|other| other.fault.wants_to_be_alone());
-        let is_familiar = || self.cluster.leader_since().is_some_and(|since| since + FAMILIAR <= now);
+        let is_free = !self.is_mending && !self.active.iter().any(|other| other.fault.must_run_alone());
+        let is_familiar = || self.cluster.leader_since().is_some_and(|since| since + LEADER_UPTIME_MIN <= now);
         is_free
-            && (!fault.wants_to_be_alone() || self.active.is_empty() && self.is_whole())
+            && (!fault.must_run_alone() || self.active.is_empty() && self.is_whole())
             && (!matches!(fault, Fault::Clone(_)) || is_familiar())
     }
 
     /// Whether to delay an isolation until the leader has decided a request of the node's clerk, so that the response is lost. A
     /// random cut hardly ever hits that moment.
-    fn is_aiming(&mut self, fault: Fault, now: Duration) -> bool {
+    fn waits_for_lost_response(&mut self, fault: Fault, now: Duration) -> bool {
         let Fault::Isolate(Whom::Node(at)) = fault else { return false };
         let until = *self.aims_until.get_or_insert(now + AIMING_MAX);
         now < until && !self.cluster.is_answer_on_its_way(node_at(at), &self.recorder)
@@ -279,9 +279,9 @@ impl Injector {
             }
             Fault::Clock { offset_ms, .. } => self.cluster.machines[&node].set_clock(offset_ms),
             Fault::Rot(_) if !self.cluster.rot(node, &mut self.chance) => return Some("no chunk yet"),
-            Fault::Switchover => self.desk.ask(Errand::Switchover),
+            Fault::Switchover => self.desk.ask(OperatorTask::Switchover),
             Fault::StalledTransfer { stall_ms } => {
-                self.desk.ask(Errand::StalledTransfer(Duration::from_millis(stall_ms)));
+                self.desk.ask(OperatorTask::StalledTransfer(Duration::from_millis(stall_ms)));
             }
             Fault::Clocks { offset_ms, .. } => {
                 nodes.iter().for_each(|at| self.cluster.machines[&node_at(*at)].set_clock(offset_ms));
@@ -329,7 +329,7 @@ impl Injector {
             }
             _ => {}
         }
-        if ended.fault.wants_to_be_alone() {
+        if ended.fault.must_run_alone() {
             self.is_mending = true;
             self.desk.watch(true);
             self.whole_from = sim.elapsed() + SHOWN;

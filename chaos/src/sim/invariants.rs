@@ -93,7 +93,7 @@ impl Invariants {
         }
         for (id, status) in statuses {
             self.leader_has_all(cluster, &status, findings);
-            self.never_goes_back(id, &status, findings);
+            self.check_monotonic(id, &status, findings);
             self.durable_majority(cluster, &status, findings);
             self.saved_commit(cluster, id, &status, findings);
             self.logs_match(cluster, &status, findings);
@@ -104,7 +104,9 @@ impl Invariants {
                 let what = if agreed.0 == digests.0 { "answers" } else { "rows" };
                 format!("n{id} has other {what} at {index}")
             });
-            self.require(!running[&id].is_accused(), "accused", findings, || format!("n{id} is accused of other data"));
+            self.require(!running[&id].reports_divergence(), "accused", findings, || {
+                format!("n{id} is accused of other data")
+            });
             self.last.insert(id, status);
         }
         for (&id, machine) in cluster.machines.iter() {
@@ -155,7 +157,7 @@ impl Invariants {
         });
     }
 
-    fn never_goes_back(&mut self, id: u64, status: &Status, findings: &mut Findings) {
+    fn check_monotonic(&mut self, id: u64, status: &Status, findings: &mut Findings) {
         let Some(last) = self.last.get(&id) else { return };
         // The commit index is left out: a node learns it anew from each leader, including itself.
         let figures = |status: &Status| [status.term, status.applied_index, status.purged_index];

@@ -11,7 +11,7 @@ use super::run::Inside;
 use crate::checks::Findings;
 use crate::history::Recorder;
 use crate::rot;
-use crate::workload::{Album, Clinic, Photographer, Sight, look_at};
+use crate::workload::{Clinic, ImageLedger, Photographer, Sight, look_at};
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
 use plantao_chaos_common::desk::Desk;
@@ -51,17 +51,17 @@ const ROLLBACKS_MAX: u32 = 8;
 /// The random stream that chooses the steps.
 const STREAM: u64 = 1 << 38;
 
-type Errands = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
+type OperatorTasks = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
 
 struct Story {
     sim: Sim<'static>,
     cluster: Cluster,
     /// A queue of tasks that the operator's host runs one after another.
-    errands: Errands,
+    errands: OperatorTasks,
     chance: Chance,
     random: StdRng,
     clinic: Arc<Clinic>,
-    album: Album,
+    album: ImageLedger,
     /// The hosts whose nodes have joined and were not removed. A node's id equals its host's id.
     members: BTreeSet<u64>,
     steps: BTreeMap<&'static str, u64>,
@@ -71,7 +71,7 @@ struct Story {
 /// Runs a seed, and returns its report.
 pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
     let mut sim = simulation(options, TICK);
-    let (cluster, errands) = (Cluster::start(&mut sim, options)?, Errands::default());
+    let (cluster, errands) = (Cluster::start(&mut sim, options)?, OperatorTasks::default());
     let waiting = Rc::clone(&errands);
     sim.client("desk", async move {
         loop {
@@ -85,7 +85,7 @@ pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
         chance: Chance::of(options.seed, STREAM),
         random: cluster.random(7),
         clinic: Arc::new(Clinic::of(options.seed)),
-        album: Album::default(),
+        album: ImageLedger::default(),
         members: (1..=options.founders).collect(),
         steps: BTreeMap::new(),
         findings: Findings::default(),
@@ -325,13 +325,13 @@ impl Story {
     fn check_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
         let agree = |story: &Self| {
             let running = story.cluster.running.borrow();
-            let serving = running.values().filter(|node| !node.is_accused());
+            let serving = running.values().filter(|node| !node.reports_divergence());
             running.len() == story.members.len() && BTreeSet::from_iter(serving.map(Running::digests)).len() == 1
         };
         let agrees = self.until(NOTICED_WITHIN * 3, agree)?;
         self.findings.require(agrees, "forked", || "nodes that serve hold different data".to_owned());
         for (id, node) in self.cluster.running.borrow().iter().filter(|(id, _)| !forked.contains(id)) {
-            self.findings.require(!node.is_accused(), "accused", || format!("n{id} is accused of other data"));
+            self.findings.require(!node.reports_divergence(), "accused", || format!("n{id} is accused of other data"));
         }
         Ok(())
     }

@@ -39,7 +39,7 @@ const POLICY_MAX: u32 = 60;
 
 /// A task for the operator that needs requests to the cluster.
 #[derive(Clone, Debug)]
-pub(crate) enum Errand {
+pub(crate) enum OperatorTask {
     /// Transfer leadership.
     Switchover,
     /// Pause automatic leader changes, and transfer leadership to a node that stalls for this long.
@@ -54,14 +54,14 @@ pub(crate) struct Desk(Rc<RefCell<Waiting>>);
 
 #[derive(Default)]
 struct Waiting {
-    errands: VecDeque<Errand>,
+    errands: VecDeque<OperatorTask>,
     is_busy: bool,
     /// Whether the operator reads the nodes' warnings, which is needed after a fault that must run alone.
     is_watching: bool,
 }
 
 impl Desk {
-    pub(crate) fn ask(&self, errand: Errand) {
+    pub(crate) fn ask(&self, errand: OperatorTask) {
         self.0.borrow_mut().errands.push_back(errand);
     }
 
@@ -89,15 +89,15 @@ impl Desk {
         while let Some(errand) = self.next() {
             match errand {
                 // The cluster refuses a switchover while it has no leader or no suitable successor. That is not a violation.
-                Errand::Switchover => {
+                OperatorTask::Switchover => {
                     let _ = Box::pin(operator.transfer_leadership(admin::TransferLeadershipRequest::default())).await;
                 }
-                Errand::Import(outbox) => {
+                OperatorTask::Import(outbox) => {
                     if let Err(error) = Box::pin(cluster.import(operator, &outbox, findings)).await {
                         findings.borrow_mut().add("import", format!("{error:#}"));
                     }
                 }
-                Errand::StalledTransfer(stall) => {
+                OperatorTask::StalledTransfer(stall) => {
                     if !Box::pin(cluster.stalled_transfer(operator, stall)).await {
                         findings.borrow_mut().add("leaderless", format!("nobody leads {LEADERLESS_MAX:?} after a transfer whose target stalled for {stall:?}, in a pause"));
                     }
@@ -107,7 +107,7 @@ impl Desk {
         }
     }
 
-    fn next(&self) -> Option<Errand> {
+    fn next(&self) -> Option<OperatorTask> {
         let mut waiting = self.0.borrow_mut();
         let next = waiting.errands.pop_front();
         waiting.is_busy = next.is_some();

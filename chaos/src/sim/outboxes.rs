@@ -27,7 +27,7 @@ const PARTS_MAX: u32 = 4;
 
 impl Cluster {
     /// Records that a node's clerk was separated from its outbox.
-    pub(super) fn part_from_outbox(&self, id: u64, at: Duration, cause: Cause) {
+    pub(super) fn record_outbox_break(&self, id: u64, at: Duration, cause: Cause) {
         self.breaks.borrow_mut().push(Break { client: clerk_at(id), at_ns: nanos(at), cause });
     }
 

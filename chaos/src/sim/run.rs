@@ -17,8 +17,8 @@ use crate::faults::{self, Profile, schedule};
 use crate::history::{Call, Outcome, Recorder};
 use crate::report::{counted, write};
 use crate::rot;
-use crate::run::Course;
-use crate::workload::{Album, Clerk, Clinic, NEEDLE, Photographer, Program, Shape, World, clerk_at};
+use crate::run::RunTimeline;
+use crate::workload::{Clerk, Clinic, ImageLedger, NEEDLE, Photographer, Program, Shape, World, clerk_at};
 use anyhow::Context;
 use futures_util::future::{join_all, select};
 use plantao_chaos_common::ground::nanos;
@@ -157,7 +157,7 @@ struct Run {
     two_sites: TwoSites,
     steady_time: SteadyTime,
     keys: KeyWatch,
-    album: Album,
+    album: ImageLedger,
     trace: Trace,
     findings: Findings,
 }
@@ -184,7 +184,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         two_sites: TwoSites::default(),
         steady_time: SteadyTime::default(),
         keys: KeyWatch::default(),
-        album: Album::default(),
+        album: ImageLedger::default(),
         trace: Trace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
         cluster,
@@ -233,7 +233,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
     if let Some(directory) = &plan.out {
         let Run { began_ns, healed_ns, .. } = run;
         let ended_ns = if run.ended_ns > 0 { run.ended_ns } else { nanos(run.sim.elapsed()) };
-        let course = Course { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
+        let course = RunTimeline { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
         write(directory, plan.options.seed, &report, &course)?;
     }
     Ok(report)

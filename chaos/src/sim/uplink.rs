@@ -19,7 +19,7 @@ const TICK: Duration = Duration::from_millis(10);
 /// Timeout per node, because nodes join one by one.
 const JOINING_MAX: Duration = Duration::from_secs(30);
 /// The wait before measuring, until the traffic from the last node's start has died down.
-const CALMING: Duration = Duration::from_secs(6);
+const WARM_UP_TIME: Duration = Duration::from_secs(6);
 const COUNTED: Duration = Duration::from_secs(8);
 /// The combined write rate of fifty busy units.
 const WRITE_EVERY: Duration = Duration::from_millis(500);
@@ -64,7 +64,7 @@ async fn measure(cluster: &Cluster, line_kbit: u64) -> anyhow::Result<Figures> {
     // Connect through another node, so that the leader sends nothing to the client.
     let desk = Desk::open(cluster.way(Kind::Integration, leader)?).await?;
     cluster.lines.values().for_each(|line| line.limit(line_kbit * 1_000));
-    sleep(CALMING).await;
+    sleep(WARM_UP_TIME).await;
 
     let line = &cluster.lines[&leader];
     let kbit = |bytes: u64, time: Duration| bytes * 8 / millis(time);

@@ -7,7 +7,7 @@
 //! - It retries soon, and its requests expire soon. So a request whose response was lost enters the outbox, and the cluster has
 //!   forgotten the response when the link returns.
 
-use super::{Album, Clinic, Photographer, Program, World, day_of, requests};
+use super::{Clinic, ImageLedger, Photographer, Program, World, day_of, requests};
 use crate::history::{Booking, Life, Operation, Outcome, Stage};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
@@ -57,7 +57,7 @@ pub(crate) struct Clerk<W> {
 
 impl<W: World> Clerk<W> {
     /// Makes a clerk from a client whose number comes from [`clerk_at`]. Returns `None` if the cluster has no such node.
-    pub(crate) fn new(mut program: Program<W>, seed: u64, album: &Album) -> Option<Self> {
+    pub(crate) fn new(mut program: Program<W>, seed: u64, album: &ImageLedger) -> Option<Self> {
         let node = node_of_clerk(program.number);
         let all = program.world.cluster(program.number);
         let own = all.only(all.addresses().get(node.checked_sub(1)?)?)?;

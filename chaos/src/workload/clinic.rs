@@ -24,7 +24,7 @@ const QUARTERS: u64 = 8;
 const AFTERNOON_MS: i64 = 24 * QUARTER_MS;
 
 /// Random streams of the seed, distinct from the clients' streams.
-const FURNITURE: u64 = 1 << 32;
+const CLINIC_IDS_STREAM: u64 = 1 << 32;
 const HOT: u64 = 1 << 33;
 const NEWCOMERS: u64 = 1 << 37;
 
@@ -65,7 +65,7 @@ impl Clinic {
 
     /// Derives the clinic's ids from a seed.
     pub(crate) fn of(seed: u64) -> Self {
-        let mut chance = Chance::of(seed, FURNITURE);
+        let mut chance = Chance::of(seed, CLINIC_IDS_STREAM);
         let mut ids = |count: usize| (0..count).map(|_| chance.id()).collect::<Vec<_>>();
         let units = ids(2);
         let rooms = ids(4).into_iter().enumerate().map(|(nth, room)| (room, units[nth % 2])).collect();
@@ -75,7 +75,7 @@ impl Clinic {
 
     /// Registers the units, professionals, rooms and patients, and records these calls in the history.
     pub(crate) async fn prepare(&self, world: &impl World, recorder: &Recorder) -> Result<(), NotPrepared> {
-        let mut chance = Chance::of(self.seed, FURNITURE + 1);
+        let mut chance = Chance::of(self.seed, CLINIC_IDS_STREAM + 1);
         let cluster = world.cluster(PREPARING);
         for operation in self.registrations() {
             let life_ms = i64::try_from(REGISTRATION_LIFE.as_millis()).unwrap_or(0);

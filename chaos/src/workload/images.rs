@@ -43,7 +43,7 @@ const CARELESS_CONTENTS: u64 = 1 << 32;
 const CARELESS_LENGTH: usize = 3_300_000;
 const HURRY: [Duration; 2] = [Duration::from_millis(80), Duration::from_millis(500)];
 /// The timeout of an upload that is meant to stay unfinished. With twice this time, half as many leave an unreferenced chunk.
-const HASTE: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(200)];
+const UNFINISHED_UPLOAD_TIMEOUT: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(200)];
 /// The delay before an unfinished content is uploaded again for the same patient, which needs the same chunks. With the test's
 /// settings, nodes mark unreferenced chunks 10 to 13 seconds after they arrive, and delete them 4 to 6 seconds later.
 const RETURN: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
@@ -107,9 +107,9 @@ struct Pages {
 
 /// The photographers' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Album(Arc<Mutex<Pages>>);
+pub(crate) struct ImageLedger(Arc<Mutex<Pages>>);
 
-impl Album {
+impl ImageLedger {
     fn with<T>(&self, look: impl FnOnce(&mut Pages) -> T) -> T {
         // Each change is one insertion, so the album is consistent even if the lock is poisoned.
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
@@ -256,7 +256,7 @@ pub(crate) struct Photographer<W> {
     cluster: Cluster,
     seed: u64,
     clinic: Arc<Clinic>,
-    album: Album,
+    album: ImageLedger,
     chance: Chance,
     is_careless: bool,
     /// The factor by which the pauses between calls are stretched.
@@ -266,7 +266,7 @@ pub(crate) struct Photographer<W> {
 
 impl<W: World> Photographer<W> {
     /// Creates the photographer `number` for a seed. Numbers start at 1.
-    pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, album: &Album) -> Self {
+    pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, album: &ImageLedger) -> Self {
         Self {
             cluster: world.cluster(number),
             world: world.clone(),
@@ -378,7 +378,7 @@ impl<W: World> Photographer<W> {
         let bytes = content(self.seed, number);
         let is_interrupted = self.is_careless && returning.is_some() && resumed.is_none();
         loop {
-            let [least, most] = if is_hasty || is_interrupted { HASTE } else { PATIENCE };
+            let [least, most] = if is_hasty || is_interrupted { UNFINISHED_UPLOAD_TIMEOUT } else { PATIENCE };
             let patience = self.chance.between(least, most);
             let putting = self.put(&new, number, bytes.clone(), patience);
             match tokio::time::timeout(patience, Box::pin(putting)).await {

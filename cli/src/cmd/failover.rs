@@ -16,7 +16,7 @@ use plantao_text::Lang;
 use serde_json::{Map, json};
 
 /// Error codes after which only an election remains: the leader did not hand over in time, or its Raft has stopped.
-const GAVE_UP: [u32; 2] = [code::TIMED_OUT, code::REPLICATION_STOPPED];
+const HANDOVER_FAILED_CODES: [u32; 2] = [code::TIMED_OUT, code::REPLICATION_STOPPED];
 
 /// To whom, and why.
 #[derive(Debug, Args)]
@@ -69,7 +69,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
                 }),
                 Err(TransferError::NoLeader) => None,
                 Err(TransferError::Call(error)) => match Failure::of_lead(error) {
-                    Failure::Guard { code, .. } if GAVE_UP.contains(&code) => None,
+                    Failure::Guard { code, .. } if HANDOVER_FAILED_CODES.contains(&code) => None,
                     Failure::Connect { .. } => None,
                     failure => return Err(failure),
                 },

@@ -34,7 +34,7 @@ use std::path::PathBuf;
 /// Largest demographics file: the document is at most 48 KiB, and escapes may triple it.
 const FILE_BYTES_MAX: u64 = 256 << 10;
 /// How far ahead a merge looks for bookings that overlap: ten years.
-const COMING_MS: i64 = 3_660 * 86_400_000;
+const OVERLAP_HORIZON_MS: i64 = 3_660 * 86_400_000;
 
 /// Patients.
 #[derive(Debug, Subcommand)]
@@ -298,7 +298,7 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
 
 fn described(patient: &Patient, lang: Lang) -> String {
     let who = shown(patient);
-    format!("{} {}", called(&who), when::birth_date_told(&who.birth_date, lang)).trim_end().to_owned()
+    format!("{} {}", called(&who), when::format_birth_date(&who.birth_date, lang)).trim_end().to_owned()
 }
 
 async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
@@ -328,7 +328,8 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
 /// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
 async fn overlapping(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
     let (lang, now) = (session.out.lang, when::now_ms());
-    let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + COMING_MS).await else {
+    let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + OVERLAP_HORIZON_MS).await
+    else {
         session.out.remark(&say!(lang, "cli-bookings-unchecked", patient));
         return Vec::new();
     };
@@ -429,7 +430,7 @@ fn cpf(text: &str, lang: Lang) -> String {
 }
 
 fn day_of_death(day: &str, lang: Lang) -> String {
-    if day == plantao_client::clinical::UNKNOWN_DAY { "?".to_owned() } else { when::birth_date_told(day, lang) }
+    if day == plantao_client::clinical::UNKNOWN_DAY { "?".to_owned() } else { when::format_birth_date(day, lang) }
 }
 
 fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
@@ -446,7 +447,7 @@ fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names)
         (Phrase("cpf"), cpf(&who.cpf, lang).into()),
         (Phrase("phones"), who.phones.join(", ").into()),
         (Phrase("email"), who.email.into()),
-        (Phrase("birth-date"), when::birth_date_told(&who.birth_date, lang).into()),
+        (Phrase("birth-date"), when::format_birth_date(&who.birth_date, lang).into()),
         (Phrase("document"), size(lang, who.document.len() as u64).into()),
     ]);
     Report {
@@ -470,7 +471,7 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
                 )
                 .into(),
             cpf(&who.cpf, lang).into(),
-            when::birth_date_told(&who.birth_date, lang).into(),
+            when::format_birth_date(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),
             ids::text(&one.id).into(),
             Cell::version(one.version),

@@ -179,7 +179,7 @@ impl Run<'_> {
         let restarting = async {
             loop {
                 match step.machine.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
-                    Ok(answer) if answer.obstacle.is_empty() => return Ok(self.return_of(step, run).await),
+                    Ok(answer) if answer.obstacle.is_empty() => return Ok(self.wait_for_restart(step, run).await),
                     Ok(answer) => return Ok(self.refusal(step, Text::Literal(answer.obstacle))),
                     // The request or its response was lost. Safety is checked again, because another voter may fail before the
                     // link returns.
@@ -219,7 +219,7 @@ impl Run<'_> {
         }
     }
 
-    async fn return_of(&self, step: &Step<'_>, ended: u64) -> Outcome {
+    async fn wait_for_restart(&self, step: &Step<'_>, ended: u64) -> Outcome {
         let mut working: Option<(u64, Instant)> = None;
         loop {
             sleep(LOOK_EVERY).await;

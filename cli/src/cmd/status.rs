@@ -52,7 +52,7 @@ const BEHIND_ENTRIES: u64 = 200;
 const WATCH_SECONDS: u64 = 2;
 const DAY_MS: i64 = 86_400_000;
 /// A node whose data is this much older than the leader's gets a warning, even if it lacks only a few entries.
-const EXPOSED_MS: u64 = 30_000;
+const LAG_WARNING_MS: u64 = 30_000;
 /// A clock that is certainly off by more than this gets an early warning. The cluster tolerates five seconds by default.
 const CLOCK_MS: u64 = 1_000;
 
@@ -344,7 +344,7 @@ impl Status {
     }
 
     /// Describes the copies on each node, if there are any images.
-    fn copies_told(&self) -> impl Iterator<Item = Text> + '_ {
+    fn copies_notes(&self) -> impl Iterator<Item = Text> + '_ {
         let some = self.copies.values().any(|copies| copies.expected_chunks > 0);
         self.copies.values().filter(move |_| some).map(|copies| {
             let is_complete = copies.received_chunks >= copies.expected_chunks;
@@ -363,7 +363,7 @@ impl Status {
     }
 
     /// Describes the operators' current leadership settings: pause, maintenance, schedule, drained and preferred nodes.
-    fn lead_told(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
+    fn leadership_notes(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let name = |id: u64| self.name(id);
         let mut told = Vec::new();
         told.extend(self.lead.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
@@ -422,7 +422,7 @@ impl Status {
             }
             if let Some(entries) = node.lag.filter(|lag| *lag > BEHIND_ENTRIES) {
                 warnings.push(text!("cli-node-behind", node = name, entries));
-            } else if let Some(ms) = node.member.behind_ms.filter(|ms| node.alive && *ms >= EXPOSED_MS) {
+            } else if let Some(ms) = node.member.behind_ms.filter(|ms| node.alive && *ms >= LAG_WARNING_MS) {
                 warnings.push(text!("health-exposed", node = name, seconds = ms / 1_000));
             }
             if let Some(offset_ms) = node.member.clock_offset_ms

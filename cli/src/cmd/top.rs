@@ -148,10 +148,10 @@ fn read_keys(keys: &mpsc::Sender<Key>) {
 }
 
 /// Whether `top` currently controls the terminal. The flag ensures that the terminal is restored only once.
-static OURS: AtomicBool = AtomicBool::new(false);
+static TERMINAL_IS_RAW: AtomicBool = AtomicBool::new(false);
 
 fn give_back() {
-    if OURS.swap(false, Ordering::SeqCst) {
+    if TERMINAL_IS_RAW.swap(false, Ordering::SeqCst) {
         // If the terminal is gone, there is nowhere to report the error.
         let _ = execute!(io::stdout(), LeaveAlternateScreen, Show);
         let _ = disable_raw_mode();
@@ -170,7 +170,7 @@ impl Screen {
             before(panic);
         }));
         enable_raw_mode()?;
-        OURS.store(true, Ordering::SeqCst);
+        TERMINAL_IS_RAW.store(true, Ordering::SeqCst);
         let screen = Self(Terminal::new(CrosstermBackend::new(io::stdout()))?);
         execute!(io::stdout(), EnterAlternateScreen)?;
         Ok(screen)

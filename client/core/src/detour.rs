@@ -18,7 +18,7 @@ const LOCAL_HEAD_START: Duration = Duration::from_millis(25);
 /// The maximum number of relays that one connection tries.
 const RELAYS_MAX: usize = 3;
 /// A relayed connection takes six round trips. The connect timeout doubles each time it expires, up to this factor.
-const PATIENCE_MAX: u32 = 4;
+const CONNECT_TIMEOUT_FACTOR_MAX: u32 = 4;
 
 /// The members that a context knows, and the operator's identity that relays require.
 pub(crate) struct Detours<'a> {
@@ -86,7 +86,7 @@ impl Route {
         let patience = self.patience.load(Ordering::Relaxed);
         let time_max = self.options.connect_timeout * patience;
         let Ok(connected) = timeout(time_max, race(attempts, self.head_start)).await else {
-            self.patience.store((patience * 2).min(PATIENCE_MAX), Ordering::Relaxed);
+            self.patience.store((patience * 2).min(CONNECT_TIMEOUT_FACTOR_MAX), Ordering::Relaxed);
             return Err(ConnectError::Timeout(time_max));
         };
         connected.map_err(|error| error.unwrap_or(ConnectError::Timeout(time_max)))

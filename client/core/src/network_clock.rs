@@ -66,7 +66,11 @@ impl Cluster {
     }
 
     /// Calls [`Self::redated`] if the write ended with a refusal.
-    pub(crate) fn redated_after<T>(&self, header: &RequestHeader, written: &Result<T, Error>) -> Option<RequestHeader> {
+    pub(crate) fn redated_if_refused<T>(
+        &self,
+        header: &RequestHeader,
+        written: &Result<T, Error>,
+    ) -> Option<RequestHeader> {
         let Err(Error::Refused(refusal)) = written else { return None };
         self.redated(header, refusal)
     }

@@ -162,7 +162,7 @@ where
             }
         };
         let elsewhere = async {
-            for other in others_once_silent(cluster, at).await {
+            for other in other_endpoints_after_silence(cluster, at).await {
                 let was_open = is_open_elsewhere.swap(true, Ordering::Relaxed);
                 match attempt(cluster.endpoint(other).channel(cluster.lane())).await {
                     Err(status)
@@ -194,7 +194,7 @@ where
 
 /// Waits until the node at `at` misses a health check, and then returns the other endpoints in order. A node that is only slow
 /// with one request still answers health checks.
-async fn others_once_silent(cluster: &Cluster, at: usize) -> Vec<usize> {
+async fn other_endpoints_after_silence(cluster: &Cluster, at: usize) -> Vec<usize> {
     let (count, step) = (cluster.endpoint_count(), cluster.policy().attempt_timeout / 15);
     let check = async || {
         tokio::time::sleep(step).await;

@@ -399,7 +399,7 @@ impl Arrival {
             demographics: Some(ours),
         };
         let amended = network.gather(Write::AmendPatient(request)).await;
-        network.unless_overtaken(amended.map(|_| Change::Updated), &query).await
+        network.ignore_concurrent_duplicate(amended.map(|_| Change::Updated), &query).await
     }
 
     fn differences(&self, stored: &v1::Patient) -> Vec<&'static str> {

@@ -4,14 +4,14 @@
 use super::ITEMS_AT_ONCE;
 use super::blocks::Block;
 use super::charts::Need;
-use super::identify::{Candidate, Identified};
+use super::identify::{Candidate, IdentifiedItem};
 use super::intake::{self, Doubt, Fault, Item, Phase, Place, Status};
 use super::labels::{sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{Network, concurrently, id_from};
 use super::overlaps::Occupancy;
 use super::run::{Doubted, Halt, Run};
-use super::titles::Searched;
+use super::titles::SearchedWordPairs;
 use crate::id::{Id, LabelKind, id_for_label};
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -29,7 +29,7 @@ const NUMBER_BYTES_MAX: usize = 16;
 pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
 /// A booking with its document.
-pub(super) type Wanted = Identified<Bytes>;
+pub(super) type Wanted = IdentifiedItem<Bytes>;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
@@ -47,7 +47,7 @@ pub(super) struct Agenda {
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
     mentioned: HashSet<[u8; 12]>,
-    searched: Searched,
+    searched: SearchedWordPairs,
     /// Counts the rows without an id that share patient, professional and start. One may be cancelled, and the next booked.
     alike: HashMap<[u8; 12], u16>,
 }
@@ -316,7 +316,7 @@ impl Run<'_> {
         let write = |one: Wanted| {
             async move {
                 let outcome = put(network, &one.finding, one.query.booking.clone(), one.item, overlap).await;
-                (one.place, network.unless_overtaken(outcome, &one.query).await)
+                (one.place, network.ignore_concurrent_duplicate(outcome, &one.query).await)
             }
             .boxed()
         };

@@ -42,7 +42,7 @@ pub(super) struct Objections {
 }
 
 /// A consent as its source states it.
-pub(super) struct Stated {
+pub(super) struct SourceConsent {
     answer: Answer,
     is_dated: bool,
     /// The consent was revoked in another cluster, and is stored here as revoked.
@@ -51,7 +51,7 @@ pub(super) struct Stated {
 }
 
 impl Run<'_> {
-    pub(super) fn state(&mut self, id: Id, chart: Chart, consent: Consent) -> Stated {
+    pub(super) fn state(&mut self, id: Id, chart: Chart, consent: Consent) -> SourceConsent {
         let [from, until] =
             [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);
@@ -90,7 +90,7 @@ impl Run<'_> {
             document: consent.document,
             ..Default::default()
         };
-        Stated { answer: consent.answer, is_dated: from.is_some(), is_revocation, request }
+        SourceConsent { answer: consent.answer, is_dated: from.is_some(), is_revocation, request }
     }
 }
 
@@ -119,7 +119,7 @@ fn wire_all(purposes: &[Purpose]) -> Vec<i32> {
     purposes.iter().map(|purpose| wire(*purpose).into()).collect()
 }
 
-impl Stated {
+impl SourceConsent {
     pub(super) fn is_given(&self) -> bool {
         self.answer == Answer::Given
     }
@@ -139,7 +139,7 @@ impl Stated {
             return self.object(network, query, finding).await;
         }
         if !finding.exists {
-            return network.unless_overtaken(self.grant(network).await, query).await;
+            return network.ignore_concurrent_duplicate(self.grant(network).await, query).await;
         }
         if finding.is_same {
             return Ok(Change::Unchanged);
@@ -185,7 +185,7 @@ impl Stated {
             network.write(|cluster| cluster.note_objection(request)).await?;
         }
         if !finding.exists && self.is_revocation {
-            return network.unless_overtaken(self.store_revoked(network).await, query).await;
+            return network.ignore_concurrent_duplicate(self.store_revoked(network).await, query).await;
         }
         let stored = match consents_of(network, &patient_id).await {
             // A dry run has not registered the patient.

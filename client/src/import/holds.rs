@@ -201,7 +201,7 @@ impl Run<'_> {
         let has_rows = |outline: &Outline| outline.table.is_some() || outline.format == Format::Fhir;
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
             if self.keeps_holds() {
-                let named = self.named_in_vain(part, outline).await;
+                let named = self.patients_in_unread_lines(part, outline).await;
                 self.mark_named(part, &named).await?;
             }
             if matches!(outline.verdict, Verdict::Ignored(_)) {
@@ -209,7 +209,7 @@ impl Run<'_> {
                 self.holds.pass(|| label);
             }
             // The file of refused rows is only a part of its table.
-            if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.brings_only_news(part) {
+            if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.is_incremental_file(part) {
                 whole.entry(self.unread_label(part)).or_default().push(part);
             }
         }
@@ -250,7 +250,7 @@ impl Run<'_> {
     }
 
     /// Returns the patients that the unread lines of a file name.
-    async fn named_in_vain(&mut self, part: u32, outline: &Outline) -> Vec<Who> {
+    async fn patients_in_unread_lines(&mut self, part: u32, outline: &Outline) -> Vec<Who> {
         let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, Verdict::Unread(..)));
         let (export, mut named) = (Arc::clone(&self.export), self.holds.named.remove(&part).unwrap_or_default());
         if !is_unread && lines.is_none() {

@@ -35,7 +35,7 @@ pub(super) struct Candidate<T> {
 }
 
 /// An item, and what the cluster has under its id.
-pub(super) struct Identified<T> {
+pub(super) struct IdentifiedItem<T> {
     pub(super) place: Place,
     pub(super) query: v1::ItemQuery,
     pub(super) finding: v1::ItemFinding,
@@ -148,7 +148,7 @@ impl Run<'_> {
         &mut self,
         candidates: Vec<Candidate<T>>,
         findings: Vec<v1::ItemFinding>,
-    ) -> Result<Vec<Identified<T>>, Halt> {
+    ) -> Result<Vec<IdentifiedItem<T>>, Halt> {
         let network = self.network;
         let mut seconds = Vec::new();
         for (one, first) in candidates.iter().zip(&findings) {
@@ -243,7 +243,7 @@ impl Run<'_> {
         one: Candidate<T>,
         mut finding: v1::ItemFinding,
         displaced: Option<v1::ItemFinding>,
-    ) -> Result<Option<Identified<T>>, Halt> {
+    ) -> Result<Option<IdentifiedItem<T>>, Halt> {
         if finding.is_denied {
             // A denied booking is refused. A denied record or consent waits for a clinician.
             if one.kind == Kind::Booking {
@@ -275,7 +275,7 @@ impl Run<'_> {
             self.claims.note_move(one.id, one.chart.patient, id);
         }
         let Candidate { place, query, has_own_id, item, .. } = one;
-        Ok(Some(Identified { place, query, finding, has_own_id, displaced, item }))
+        Ok(Some(IdentifiedItem { place, query, finding, has_own_id, displaced, item }))
     }
 
     fn refuse<T>(&mut self, one: &Candidate<T>, trouble: Trouble) {

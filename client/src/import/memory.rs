@@ -242,7 +242,7 @@ impl Run<'_> {
     }
 
     /// Whether a file repeats no item of the earlier files with its name. Such a file is an increment, not a corrected export.
-    pub(super) fn brings_only_news(&self, part: u32) -> bool {
+    pub(super) fn is_incremental_file(&self, part: u32) -> bool {
         let table = self
             .export
             .outlines()

@@ -169,7 +169,7 @@ impl Network {
     }
 
     /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
-    pub(super) async fn unless_overtaken(&self, outcome: Outcome, query: &v1::ItemQuery) -> Outcome {
+    pub(super) async fn ignore_concurrent_duplicate(&self, outcome: Outcome, query: &v1::ItemQuery) -> Outcome {
         if matches!(outcome, Err(Trouble::Call(Error::Refused(_)))) {
             let finding = self.compare_one(query.clone()).await?;
             if finding.exists && finding.is_same {

@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A person does not notice a wait of this length.
-const UNNOTICED: Duration = Duration::from_millis(100);
+const LATENCY_UNNOTICED_MAX: Duration = Duration::from_millis(100);
 /// The minimum growth of a batch.
 const STEP_BYTES: usize = 512;
 /// The minimum batch size while nobody else writes. On a busy server all calls are late, and batches would become tiny.
@@ -61,7 +61,7 @@ impl Pace {
         }
         self.index = self.index.max(batch.index);
         self.fastest = self.fastest.min(batch.took);
-        let in_time = (self.fastest * 2).max(if self.is_busy(now) { Duration::ZERO } else { UNNOTICED });
+        let in_time = (self.fastest * 2).max(if self.is_busy(now) { Duration::ZERO } else { LATENCY_UNNOTICED_MAX });
         if batch.took > in_time {
             let floor = if self.is_busy(now) { 0 } else { QUIET_BYTES_MIN };
             self.bytes_max = (self.bytes_max.min(batch.bytes) * 3 / 4).max(floor);

@@ -8,7 +8,7 @@
 //! ```
 
 use super::charts::Need;
-use super::identify::{Candidate, Identified};
+use super::identify::{Candidate, IdentifiedItem};
 use super::intake::{self, Doubt, Fault, Item, Phase, Place, Who};
 use super::labels::{derived, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
@@ -39,7 +39,7 @@ struct Entry {
 
 enum Content {
     Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
-    Consent(consents::Stated),
+    Consent(consents::SourceConsent),
 }
 
 /// Returns an item's id in the source, its patient and its document.
@@ -55,7 +55,7 @@ impl Run<'_> {
     pub(super) async fn records(&mut self) -> Result<(), Halt> {
         let (mut batches, mut waiting) = (self.begin(Phase::Records), Vec::new());
         while let Some(items) = self.next_with_doubts(&mut batches).await? {
-            waiting.extend(self.take_up_entries(items).await?);
+            waiting.extend(self.write_entry_batch(items).await?);
             if waiting.len() >= WAITING_MAX {
                 Box::pin(self.settle_alike(std::mem::take(&mut waiting))).await?;
             }
@@ -65,12 +65,12 @@ impl Run<'_> {
 
     /// Imports records that a later phase has found, in the same way as this phase does.
     pub(super) async fn late_records(&mut self, items: Vec<Doubted>) -> Result<(), Halt> {
-        let waiting = self.take_up_entries(items).await?;
+        let waiting = self.write_entry_batch(items).await?;
         self.settle_alike(waiting).await
     }
 
     /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
-    async fn take_up_entries(&mut self, items: Vec<Doubted>) -> Result<Vec<Identified<Entry>>, Halt> {
+    async fn write_entry_batch(&mut self, items: Vec<Doubted>) -> Result<Vec<IdentifiedItem<Entry>>, Halt> {
         let mut candidates = self.chart_candidates(items).await?;
         let mut findings = self.findings(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
@@ -83,7 +83,7 @@ impl Run<'_> {
     }
 
     /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
-    async fn settle_alike(&mut self, mut waiting: Vec<Identified<Entry>>) -> Result<(), Halt> {
+    async fn settle_alike(&mut self, mut waiting: Vec<IdentifiedItem<Entry>>) -> Result<(), Halt> {
         let mut found = Vec::new();
         for (at, one) in waiting.iter_mut().enumerate() {
             let same =
@@ -122,7 +122,7 @@ impl Run<'_> {
         self.send_holds().await
     }
 
-    async fn write_entries(&mut self, identified: Vec<Identified<Entry>>) -> Result<(), Halt> {
+    async fn write_entries(&mut self, identified: Vec<IdentifiedItem<Entry>>) -> Result<(), Halt> {
         let (network, mut certain) = (self.network, Vec::new());
         for one in identified {
             if !self.holds_entry(&one)? {
@@ -155,7 +155,7 @@ impl Run<'_> {
     }
 
     /// Handles an entry that must not be written, and returns whether this entry is one.
-    fn holds_entry(&mut self, one: &Identified<Entry>) -> Result<bool, Halt> {
+    fn holds_entry(&mut self, one: &IdentifiedItem<Entry>) -> Result<bool, Halt> {
         let (Entry { chart, doubt, content }, finding) = (&one.item, &one.finding);
         let kind = if matches!(content, Content::Consent(_)) { Kind::Consent } else { Kind::Record };
         match doubt {
@@ -189,7 +189,7 @@ impl Run<'_> {
     }
 
     /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
-    fn hold_record(&mut self, one: &Identified<Entry>, reason: HeldReason) -> Result<bool, Halt> {
+    fn hold_record(&mut self, one: &IdentifiedItem<Entry>, reason: HeldReason) -> Result<bool, Halt> {
         let Content::Record { request, is_entered_in_error: false, .. } = &one.item.content else { return Ok(false) };
         let (kind, document) = (request.kind.clone(), request.document.clone());
         let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
@@ -328,7 +328,7 @@ fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
     }
 }
 
-fn expectation(one: &Identified<Entry>) -> Option<Expected> {
+fn expectation(one: &IdentifiedItem<Entry>) -> Option<Expected> {
     let (kind, document) = match &one.item.content {
         Content::Record { request, is_entered_in_error: false, .. } => (Kind::Record, &request.document),
         Content::Consent(stated) if stated.is_stored() => (Kind::Consent, &stated.request.document),
@@ -348,15 +348,15 @@ struct Written {
     is_rewritten: bool,
 }
 
-async fn write(network: &Network, one: Identified<Entry>) -> Written {
-    let Identified { place, query, finding, item, .. } = one;
+async fn write(network: &Network, one: IdentifiedItem<Entry>) -> Written {
+    let IdentifiedItem { place, query, finding, item, .. } = one;
     let Entry { chart, content, .. } = item;
     match content {
         Content::Record { request, is_entered_in_error, may_be_cut, is_row } => {
             let mut record =
                 Record { network, query: &query, finding: &finding, request, may_be_cut, is_row, is_rewritten: false };
             let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
-            let outcome = network.unless_overtaken(outcome, &query).await;
+            let outcome = network.ignore_concurrent_duplicate(outcome, &query).await;
             Written { kind: Kind::Record, place, chart, outcome, moved: None, is_rewritten: record.is_rewritten }
         }
         Content::Consent(mut stated) => {

@@ -10,13 +10,13 @@ use std::collections::HashSet;
 
 /// The word pairs that have already been searched for in the cluster.
 #[derive(Default)]
-pub(super) struct Searched(HashSet<String>);
+pub(super) struct SearchedWordPairs(HashSet<String>);
 
 impl Run<'_> {
     /// Corrects the patient, service and status of an event. An event that names no patient becomes a block.
     pub(super) async fn read_title(
         &mut self,
-        searched: &mut Searched,
+        searched: &mut SearchedWordPairs,
         place: Place,
         booking: &mut Booking,
     ) -> Result<(), Trouble> {
@@ -53,7 +53,12 @@ impl Run<'_> {
     }
 
     /// Searches the cluster for each word pair in the title that may begin a name, and remembers the names that it finds.
-    async fn search_pairs(&mut self, searched: &mut Searched, title: &str, guess: Option<&Who>) -> Result<(), Trouble> {
+    async fn search_pairs(
+        &mut self,
+        searched: &mut SearchedWordPairs,
+        title: &str,
+        guess: Option<&Who>,
+    ) -> Result<(), Trouble> {
         let (title, guess) = (values::key(title), guess.map(|who| values::key(&who.name)).unwrap_or_default());
         let words: Vec<&str> = title.split(' ').filter(|word| !names::has_loose_link(word)).collect();
         let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);

@@ -35,6 +35,6 @@ pub use arrival::{check_in, is_same_visit};
 pub use blocks::{Block, BlockTime, blocks};
 pub use commands::is_step;
 pub use put::{PutAppointment, takes_slot};
-pub use restore::{Earlier, GivenBooking, RETURNED_MAX, Returned};
+pub use restore::{ArchivedBookingVersion, Earlier, RESTORE_BOOKINGS_MAX, Returned};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
 pub use vacancy::{Obstacle, first_overlap, free_starts, holders, is_retired, obstacle};

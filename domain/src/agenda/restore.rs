@@ -29,7 +29,7 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
 /// The most bookings that one command can restore.
-pub const RETURNED_MAX: usize = 512;
+pub const RESTORE_BOOKINGS_MAX: usize = 512;
 
 /// One booking to restore.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -51,7 +51,7 @@ pub enum Earlier {
     Version(#[n(0)] u32),
     /// As in a version that has no row, because it was replaced below format level 3.
     #[n(1)]
-    Given(#[n(0)] Box<GivenBooking>),
+    Given(#[n(0)] Box<ArchivedBookingVersion>),
     /// The booking did not exist yet, so the restore cancels it.
     #[n(2)]
     Cancelled,
@@ -59,7 +59,7 @@ pub enum Earlier {
 
 /// The content of a booking version that has no row. A node reads it from its archive.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct GivenBooking {
+pub struct ArchivedBookingVersion {
     #[n(0)]
     pub version: u32,
     #[n(1)]
@@ -103,7 +103,7 @@ impl Rule for ReturnAppointments<'_> {
     fn check_limits(&self) -> Result<(), Rejection> {
         let distinct: BTreeSet<_> = self.items.iter().map(|item| item.appointment).collect();
         ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
-        hold((1..=RETURNED_MAX).contains(&self.items.len()), Field::Size)?;
+        hold((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
         times(&[*self.at])?;
         contents(&[self.reason])?;
         if self.reason.0.is_empty() {
@@ -211,7 +211,7 @@ fn earlier(
             (row.ok_or(Rejection::Unknown { what: What::Appointment })?, Some(*version))
         }
         Earlier::Given(given) => {
-            let GivenBooking { version, slot, state, encaixe, reason } = (**given).clone();
+            let ArchivedBookingVersion { version, slot, state, encaixe, reason } = (**given).clone();
             let unamended = AppointmentRow { service: None, document: None, confirmed_at: None, ..now.clone() };
             let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::of(&row), Some(version))

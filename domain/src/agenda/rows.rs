@@ -118,7 +118,7 @@ impl Occupancy {
 
 /// The owner of an agenda.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum AgendaOf {
+pub enum AgendaOwner {
     /// All bookings of a unit.
     Unit(UnitId),
     /// A professional's bookings in all units.
@@ -128,7 +128,7 @@ pub enum AgendaOf {
     Patient(PatientId),
 }
 
-impl AgendaOf {
+impl AgendaOwner {
     fn parts(&self) -> (u8, &[u8; 16]) {
         match self {
             Self::Unit(id) => (0, id.as_bytes()),
@@ -139,7 +139,7 @@ impl AgendaOf {
     }
 }
 
-impl From<Resource> for AgendaOf {
+impl From<Resource> for AgendaOwner {
     fn from(resource: Resource) -> Self {
         match resource {
             Resource::Practitioner(id) => Self::Practitioner(id),
@@ -209,7 +209,7 @@ pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<Appointm
 }
 
 /// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
-fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
+fn agenda_prefix(of: AgendaOwner, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
     let ((kind, owner), mut key) = (of.parts(), Vec::with_capacity(AGENDA_KEY_BYTES));
     key.extend([prefix::AGENDA.byte(), kind]);
     key.extend(owner);
@@ -219,7 +219,7 @@ fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass, start: 
 }
 
 /// Builds a booking's agenda index key. The key holds everything that an overlap search needs.
-pub fn agenda_key(of: AgendaOf, occupancy: Occupancy, interval: Interval, id: AppointmentId) -> Vec<u8> {
+pub fn agenda_key(of: AgendaOwner, occupancy: Occupancy, interval: Interval, id: AppointmentId) -> Vec<u8> {
     let mut key = agenda_prefix(of, occupancy, LengthClass::of(interval), interval.start);
     key.extend(id.as_bytes());
     key.extend(interval.end.to_key());
@@ -227,20 +227,20 @@ pub fn agenda_key(of: AgendaOf, occupancy: Occupancy, interval: Interval, id: Ap
 }
 
 /// Key of the number of held bookings of a long class in an agenda.
-pub fn long_bookings_key(of: AgendaOf, class: LengthClass) -> Vec<u8> {
+pub fn long_bookings_key(of: AgendaOwner, class: LengthClass) -> Vec<u8> {
     let (kind, owner) = of.parts();
     key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.byte()]])
 }
 
 /// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
 /// an empty range scan would cost the storage engine as much as many row reads.
-pub fn long_bookings(view: &dyn View, of: AgendaOf, class: LengthClass) -> Result<u64, ViewFault> {
+pub fn long_bookings(view: &dyn View, of: AgendaOwner, class: LengthClass) -> Result<u64, ViewFault> {
     Ok(read(view, &long_bookings_key(of, class))?.unwrap_or(0))
 }
 
 /// Returns the index range of the bookings in one agenda and length class that may overlap `interval`. The range looks back by
 /// the class's longest duration, because any booking that starts earlier has already ended.
-pub fn agenda_range(of: AgendaOf, occupancy: Occupancy, class: LengthClass, interval: Interval) -> KeyRange {
+pub fn agenda_range(of: AgendaOwner, occupancy: Occupancy, class: LengthClass, interval: Interval) -> KeyRange {
     let start = interval.start.millis().saturating_sub(class.length_ms_max()).saturating_add(1);
     let bound = |at| agenda_prefix(of, occupancy, class, at);
     KeyRange { from: bound(ClusterTime::saturating_from_millis(start)), to: bound(interval.end) }
@@ -303,7 +303,7 @@ pub struct AgendaCursor {
 
 /// Selects the bookings that an agenda query returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum AgendaShow {
+pub enum AgendaFilter {
     /// Bookings that hold their slot.
     Held,
     /// Cancelled bookings and no-shows.
@@ -315,14 +315,14 @@ pub enum AgendaShow {
 /// (and [`PAGE_ROWS_MAX`]) bookings, and a shorter page is the last one.
 pub fn agenda(
     view: &dyn View,
-    of: AgendaOf,
+    of: AgendaOwner,
     interval: Interval,
-    show: AgendaShow,
+    show: AgendaFilter,
     after: Option<AgendaCursor>,
     limit: usize,
 ) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
     let mut entries = Vec::new();
-    for (occupancy, hidden_by) in [(Occupancy::Held, AgendaShow::Freed), (Occupancy::Freed, AgendaShow::Held)] {
+    for (occupancy, hidden_by) in [(Occupancy::Held, AgendaFilter::Freed), (Occupancy::Freed, AgendaFilter::Held)] {
         if show != hidden_by {
             entries.extend(agenda_entries(view, of, occupancy, interval, after, limit)?);
         }
@@ -340,7 +340,7 @@ pub fn each_booking_of(
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, AgendaEntry),
 ) -> Result<(), ViewFault> {
-    let start = [prefix::AGENDA.byte(), AgendaOf::Patient(*patients.start()).parts().0];
+    let start = [prefix::AGENDA.byte(), AgendaOwner::Patient(*patients.start()).parts().0];
     each_of_patients(view, &start, patients, |patient, key| {
         AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
     })
@@ -349,7 +349,7 @@ pub fn each_booking_of(
 /// Like [`agenda`], but for one occupancy and without loading the bookings' rows.
 pub fn agenda_entries(
     view: &dyn View,
-    of: AgendaOf,
+    of: AgendaOwner,
     occupancy: Occupancy,
     interval: Interval,
     after: Option<AgendaCursor>,
@@ -401,9 +401,14 @@ fn overlapping(
 }
 
 /// The four agendas that show a booking.
-fn agendas(row: &AppointmentRow) -> [AgendaOf; 4] {
+fn agendas(row: &AppointmentRow) -> [AgendaOwner; 4] {
     let Slot { unit, practitioner, room, .. } = row.slot;
-    [AgendaOf::Unit(unit), AgendaOf::Practitioner(practitioner), AgendaOf::Room(room), AgendaOf::Patient(row.patient)]
+    [
+        AgendaOwner::Unit(unit),
+        AgendaOwner::Practitioner(practitioner),
+        AgendaOwner::Room(room),
+        AgendaOwner::Patient(row.patient),
+    ]
 }
 
 fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
@@ -411,7 +416,7 @@ fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
 }
 
 /// Returns the long-booking counters that include this booking.
-fn counted(row: &AppointmentRow) -> BTreeSet<(AgendaOf, LengthClass)> {
+fn counted(row: &AppointmentRow) -> BTreeSet<(AgendaOwner, LengthClass)> {
     let class = LengthClass::of(row.slot.interval);
     let counts = class.is_long() && Occupancy::of(row.state) == Occupancy::Held;
     agendas(row).into_iter().filter(|_| counts).map(|of| (of, class)).collect()
@@ -483,7 +488,7 @@ pub(crate) fn erase(view: &dyn View, id: AppointmentId, row: &AppointmentRow) ->
 pub(crate) fn unlist(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if let Some(row) = appointment(view, id)? {
-        for of in agendas(&row).into_iter().filter(|of| !matches!(of, AgendaOf::Patient(_))) {
+        for of in agendas(&row).into_iter().filter(|of| !matches!(of, AgendaOwner::Patient(_))) {
             delete(&mut changes, agenda_key(of, Occupancy::Freed, row.slot.interval, id));
         }
     }

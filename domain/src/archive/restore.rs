@@ -29,7 +29,7 @@ pub struct FirstNode {
 /// The rows cannot be read.
 pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNode) -> Result<Changes, ViewFault> {
     let FirstNode { node, description, next_node, at } = first;
-    if cluster.went_on_without(node)
+    if cluster.dropped_by_recovery(node)
         && let Some(newest) = cluster.recoveries.as_mut().and_then(|recoveries| recoveries.last_mut())
     {
         newest.recovery.kept.push(node);

@@ -8,7 +8,7 @@
 
 use super::rows::{AuditPlace, audit_by_day_key, audit_by_patient_key, place_of, run_with};
 use crate::agenda::Slot;
-use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::id::PatientId;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 use crate::time::{ClusterTime, Interval};
@@ -81,7 +81,8 @@ fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, I
     for patient in registrations {
         let mut after = None;
         loop {
-            let page = agenda::agenda(view, AgendaOf::Patient(*patient), ever, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+            let page =
+                agenda::agenda(view, AgendaOwner::Patient(*patient), ever, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
             let Some((id, last)) = page.last() else { break };
             after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
             for (id, row) in &page {

@@ -1,7 +1,7 @@
 //! Support for `Command::Deliver`, which wraps a command that a unit accepted while it was cut off.
 
 use super::{Batch, Command};
-use crate::provisional::{Action, Manner};
+use crate::provisional::{Action, LostAccessPolicy};
 use crate::time::ClusterTime;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder};
@@ -11,7 +11,7 @@ const CARRIERS: [u32; 3] = [95, 100, Batch::NUMBER];
 
 impl Command {
     /// Returns how an outbox treats the command, or `None` if the command always needs a majority.
-    pub fn provisional_manner(&self) -> Option<Manner> {
+    pub fn provisional_manner(&self) -> Option<LostAccessPolicy> {
         self.description().outbox.map(Action::manner)
     }
 

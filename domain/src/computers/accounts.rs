@@ -1,6 +1,6 @@
 //! Commands that create, change, renew and close a computer's backup account.
 
-use super::rights::{in_use, known, upon_computer};
+use super::rights::{computer_rule_basics, in_use, known};
 use super::rows::{self, Account, ComputerRow};
 use crate::bounds::{contents, hold, ids, is_name};
 use crate::directory;
@@ -9,7 +9,7 @@ use crate::level::LEVEL_5;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
-use crate::rotation::rows::safe_since;
+use crate::rotation::rows::first_unexposed_epoch;
 use crate::row::Edit;
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::trail::{Action, Module, Object};
@@ -38,7 +38,7 @@ pub fn check_account(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Re
 
 pub(super) fn is_current(view: &dyn View, account: &Account) -> Result<bool, ViewFault> {
     let Some(network) = cluster(view)? else { return Ok(false) };
-    Ok((safe_since(view, network.epoch)?..=network.epoch).contains(&account.epoch))
+    Ok((first_unexposed_epoch(view, network.epoch)?..=network.epoch).contains(&account.epoch))
 }
 
 /// Loads the computer's row, and checks that the command comes from that computer and that its account works.
@@ -156,7 +156,7 @@ pub struct Change {
 }
 
 impl Rule for Change {
-    upon_computer!(Amend);
+    computer_rule_basics!(Amend);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_terms(self.quota_bytes, self.every_ms)
@@ -181,7 +181,7 @@ pub struct Renew {
 }
 
 impl Rule for Renew {
-    upon_computer!(Reset);
+    computer_rule_basics!(Reset);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         contents(&[&self.account.secrets])
@@ -207,7 +207,7 @@ pub struct Remove {
 }
 
 impl Rule for Remove {
-    upon_computer!(Withdraw);
+    computer_rule_basics!(Withdraw);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())

@@ -1,11 +1,11 @@
 //! Tracks how much of a repository is stored at two sites, and records files that no site has.
 
 use super::deletion::drop_file;
-use super::rights::{known, upon_computer};
+use super::rights::{computer_rule_basics, known};
 use super::rows::{self, Arrival, Copied, Damage, FileKind};
 use crate::bounds::hold;
 use crate::id::ComputerId;
-use crate::images::rows::StoreOf;
+use crate::images::rows::StoreRef;
 use crate::images::{Copies, Holders, SITES_MIN};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, read};
@@ -20,7 +20,7 @@ pub const LOST_MAX: usize = 64;
 
 /// Returns how far the repository is stored at two sites. After the loss of a store, the count starts again from zero.
 pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -> Result<Copied, ViewFault> {
-    let counts = |store: &StoreOf| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
+    let counts = |store: &StoreRef| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
     let row = read::<Copied>(view, &rows::copied_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
 }
@@ -63,7 +63,7 @@ pub struct NoteCopied {
 }
 
 impl Rule for NoteCopied {
-    upon_computer!(NoteCopies);
+    computer_rule_basics!(NoteCopies);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())
@@ -80,7 +80,7 @@ impl Rule for NoteCopied {
         }
         let mut edit = Edit::new(case.view);
         if let Some(Arrival { number, arrived_bytes, .. }) = last {
-            let stores = holders.0.iter().map(|(&node, holder)| StoreOf { node, incarnation: holder.incarnation });
+            let stores = holders.0.iter().map(|(&node, holder)| StoreRef { node, incarnation: holder.incarnation });
             let row = Copied { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
             edit.put(rows::copied_key(computer), &row);
         }
@@ -101,7 +101,7 @@ pub struct NoteLost {
 }
 
 impl Rule for NoteLost {
-    upon_computer!(Expire);
+    computer_rule_basics!(Expire);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         hold(self.numbers.len() <= LOST_MAX, Field::Chunks)

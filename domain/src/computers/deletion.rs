@@ -5,7 +5,7 @@
 
 use super::accounts::sender;
 use super::files::{charge, done, put_in_use};
-use super::rights::{in_use, known, upon_computer};
+use super::rights::{computer_rule_basics, in_use, known};
 use super::rows::{self, ComputerRow, Content, Damage, Deletions, FileKind, FileName, FileRow};
 use super::snapshots::last_complete;
 use crate::archive;
@@ -40,7 +40,7 @@ pub struct AllowPruning {
 }
 
 impl Rule for AllowPruning {
-    upon_computer!(ChangeState);
+    computer_rule_basics!(ChangeState);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         hold(self.for_ms <= PRUNING_MS_MAX, Field::Period)
@@ -105,7 +105,7 @@ pub struct DeleteFile {
 }
 
 impl Rule for DeleteFile {
-    upon_computer!(Revoke);
+    computer_rule_basics!(Revoke);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())
@@ -152,11 +152,11 @@ fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
     let mut edit = Edit::new(case.view);
     (computer.pruning_until, computer.undoing_since) = (None, computer.undoing_since.or(computer.pruning_since));
     announce_in(case, &mut edit, Sensitive::PruningUndone)?;
-    Ok(Done { refusal: Some(Rejection::AppendOnly), ..go_on_undoing(edit, computer)? })
+    Ok(Done { refusal: Some(Rejection::AppendOnly), ..continue_prune_undo(edit, computer)? })
 }
 
 /// Undeletes the next batch of files. [`ExpireFiles`] continues with the files that do not fit one log entry.
-fn go_on_undoing(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
+fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
     if let Some(since) = computer.undoing_since
         && (bring_back(&mut edit, &mut computer, since)? as usize) < RESTORED_MAX
     {
@@ -255,7 +255,7 @@ pub struct RestoreDeleted {
 }
 
 impl Rule for RestoreDeleted {
-    upon_computer!(Restore);
+    computer_rule_basics!(Restore);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())
@@ -327,7 +327,7 @@ pub struct ExpireFiles {
 }
 
 impl Rule for ExpireFiles {
-    upon_computer!(Expire);
+    computer_rule_basics!(Expire);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())
@@ -336,7 +336,7 @@ impl Rule for ExpireFiles {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
         if computer.undoing_since.is_some() {
-            return go_on_undoing(edit, computer);
+            return continue_prune_undo(edit, computer);
         }
         let at = ageing(case.view, case.at)?;
         let files = expired(case.view, &computer, at, EXPIRED_MAX)?;

@@ -130,7 +130,9 @@ impl Rule for StoreFile {
             // The config's name is not a digest, so the offered bytes may differ from the stored ones.
             Admission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
             Admission::Known(row) if row.deleted_at.is_none() => return Ok(Done::unlisted(edit.into_changes())),
-            _ if kind == FileKind::Key && !takes_keys(case, &computer)? => return Err(Rejection::AppendOnly.into()),
+            _ if kind == FileKind::Key && !accepts_key_files(case, &computer)? => {
+                return Err(Rejection::AppendOnly.into());
+            }
             Admission::Known(row) => reinstate(&mut edit, &mut computer, self.file, row),
             Admission::New => {
                 let number = computer.next_number;
@@ -161,7 +163,7 @@ impl Rule for StoreFile {
 
 /// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
 /// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
-fn takes_keys(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
+fn accepts_key_files(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
     Ok(computer.may_prune(case.at)
         || rows::in_use(case.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
 }

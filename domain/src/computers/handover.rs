@@ -2,7 +2,7 @@
 //! them, a manager confirms, and the operator collects them once.
 
 use super::accounts::{check_account, save};
-use super::rights::{in_use, upon, upon_computer};
+use super::rights::{computer_rule_basics, in_use, upon};
 use super::rows::{self, ComputerRow, Handover};
 use crate::id::ActorId;
 use crate::level::LEVEL_5;
@@ -31,7 +31,7 @@ pub struct AskHandover {
 }
 
 impl Rule for AskHandover {
-    upon_computer!(Review);
+    computer_rule_basics!(Review);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())
@@ -108,7 +108,7 @@ pub struct CollectSecrets {
 }
 
 impl Rule for CollectSecrets {
-    upon_computer!(HandKey);
+    computer_rule_basics!(HandKey);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         Ok(())

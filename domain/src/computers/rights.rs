@@ -44,7 +44,7 @@ pub(super) fn in_use(view: &dyn View, computer: &str) -> Result<ComputerRow, Sto
 }
 
 /// Implements `right` and `level` of [`Rule`](crate::rule::Rule) for a command with a `computer` field, given its action.
-macro_rules! upon_computer {
+macro_rules! computer_rule_basics {
     ($action:ident) => {
         fn right(&self, view: &dyn crate::view::View) -> Result<crate::rule::Right, crate::view::ViewFault> {
             super::rights::upon(view, &self.computer, crate::trail::Action::$action)
@@ -55,4 +55,4 @@ macro_rules! upon_computer {
         }
     };
 }
-pub(super) use upon_computer;
+pub(super) use computer_rule_basics;

@@ -12,7 +12,7 @@
 
 use crate::id::{ActorId, ComputerId, NodeId, UnitId, UploadId};
 use crate::images::RESTORABLE_MS;
-use crate::images::rows::StoreOf;
+use crate::images::rows::StoreRef;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, last_node, prefix, read};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
@@ -309,7 +309,7 @@ pub struct Copied {
     pub(super) arrived_bytes: u64,
     /// The stores that existed at the count. The row is void once any of them is gone.
     #[n(2)]
-    pub(super) stores: Vec<StoreOf>,
+    pub(super) stores: Vec<StoreRef>,
 }
 
 /// The address at which restic reaches a node's web app.

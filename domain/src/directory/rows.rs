@@ -153,15 +153,16 @@ pub fn rooms(
 }
 
 /// A table with keys `rows | id[16]`, and its index by unit with keys `marks | unit[16] | id[16]`.
-struct OfUnits {
+struct UnitIndexedTable {
     rows: Prefix,
     marks: Prefix,
 }
 
-const PRACTITIONERS: OfUnits = OfUnits { rows: prefix::PRACTITIONER, marks: prefix::PRACTITIONER_BY_UNIT };
-const ROOMS: OfUnits = OfUnits { rows: prefix::ROOM, marks: prefix::ROOM_BY_UNIT };
+const PRACTITIONERS: UnitIndexedTable =
+    UnitIndexedTable { rows: prefix::PRACTITIONER, marks: prefix::PRACTITIONER_BY_UNIT };
+const ROOMS: UnitIndexedTable = UnitIndexedTable { rows: prefix::ROOM, marks: prefix::ROOM_BY_UNIT };
 
-impl OfUnits {
+impl UnitIndexedTable {
     /// Returns a page of rows in id order after `after`, for one unit or for all units.
     fn page(
         &self,

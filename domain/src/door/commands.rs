@@ -1,6 +1,6 @@
 //! Commands that open and close the gateway, renew its certificate, and maintain the list of known browsers.
 
-use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX, Visit};
+use super::rows::{self, BROWSERS_MAX, Browser, BrowserStatus, Door, VISITS_MAX, Visit};
 use crate::bounds::{contents, hold, reason};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
@@ -146,7 +146,7 @@ impl Rule for NoteBrowser {
             let people = (!people.is_empty()).then_some(people);
             let others = rows::browsers(case.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
-            for gone in lapsed.iter().chain(crowded_out(&kept, |other| (other.node, other.signed_in_at))) {
+            for gone in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at))) {
                 delete(&mut changes, rows::browser_key(&gone.id));
             }
             let (id, kind) = (self.id, self.kind.clone());
@@ -160,7 +160,7 @@ impl Rule for NoteBrowser {
 
 /// Picks the browser to evict from a full list: the oldest of the node that has the most. So private windows in one unit cannot
 /// evict another unit's browsers.
-pub(super) fn crowded_out<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, ClusterTime)) -> Option<&T> {
+pub(super) fn browser_to_evict<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, ClusterTime)) -> Option<&T> {
     let mut counts = BTreeMap::<NodeId, usize>::new();
     browsers.iter().for_each(|browser| *counts.entry(last_use(browser).0).or_default() += 1);
     let (node, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
@@ -198,7 +198,7 @@ impl Rule for NoteDoorUse {
         let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
         // Check again, because the node decided from its own rows, which may lack a removal.
         let browser = rows::browser(case.view, &self.browser)?.ok_or(Rejection::Denied)?;
-        if browser.standing(case.view, now)? != BrowserStanding::Good {
+        if browser.standing(case.view, now)? != BrowserStatus::Good {
             return Err(Rejection::Denied.into());
         }
         if self.is_first {
@@ -248,7 +248,7 @@ impl Rule for JudgeBrowsers {
             let Some(browser) = rows::browser(case.view, id)? else { continue };
             if !self.keeps {
                 delete(&mut changes, rows::browser_key(id));
-            } else if browser.standing(case.view, now)? == BrowserStanding::Suspended {
+            } else if browser.standing(case.view, now)? == BrowserStatus::Suspended {
                 put(
                     &mut changes,
                     rows::browser_key(id),

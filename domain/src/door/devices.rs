@@ -3,8 +3,8 @@
 //! A [`super::Browser`] exists only once its service worker has reached the gateway. A *device* is identified by a cookie, so the
 //! cluster also knows the browsers that never get that far. A device grants no access.
 
-use super::commands::{check_is_manager, crowded_out, of_a_node};
-use super::rows::{self, BROWSERS_MAX, BrowserStanding, DAY_MS};
+use super::commands::{browser_to_evict, check_is_manager, of_a_node};
+use super::rows::{self, BROWSERS_MAX, BrowserStatus, DAY_MS};
 use crate::bounds::reason;
 use crate::id::{ActorId, NodeId};
 use crate::level::LEVEL_7;
@@ -99,7 +99,7 @@ impl Device {
         let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
         let reach = self.last.reach.filter(|reach| reach.door_mark == door_mark && self.idle_ms(now) <= fresh_ms);
         let browser = reach.map(|reach| rows::browser(view, &reach.browser)).transpose()?.flatten();
-        Ok(browser.map(|browser| browser.standing(view, now)).transpose()? == Some(BrowserStanding::Good))
+        Ok(browser.map(|browser| browser.standing(view, now)).transpose()? == Some(BrowserStatus::Good))
     }
 
     /// Whether the device's evidence dates from when the web app of `node` had another address or root certificate.
@@ -143,7 +143,7 @@ impl Rule for NoteDevice {
                 (other.node, other.last.person, &other.last.kind) == (case.via, self.person, &self.kind)
                     && other.last.reach.is_some_and(|reach| reach.door_mark == VOID)
             });
-            for gone in old.iter().chain(former).chain(crowded_out(&kept, |other| (other.node, other.used_at))) {
+            for gone in old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at))) {
                 delete(&mut changes, device_key(&gone.last.id));
             }
         }

@@ -9,4 +9,4 @@ pub mod devices;
 pub mod rows;
 
 pub use commands::{JudgeBrowsers, NoteBrowser, NoteDoorUse, RenewDoor};
-pub use rows::{Browser, BrowserStanding, Door, Ports};
+pub use rows::{Browser, BrowserStatus, Door, Ports};

@@ -130,7 +130,7 @@ impl Visit {
 
 /// Whether a known browser may use the gateway when its unit is out of service.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum BrowserStanding {
+pub enum BrowserStatus {
     /// The browser may use the gateway.
     Good,
     /// The browser's node was removed or blocked, and a burglar may have taken the browser's computer too.
@@ -141,14 +141,14 @@ pub enum BrowserStanding {
 
 impl Browser {
     /// Returns the browser's status at the time of day `now`.
-    pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStanding, ViewFault> {
+    pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStatus, ViewFault> {
         let order = order_of(view, self.node)?;
         Ok(if self.has_lapsed(now) {
-            BrowserStanding::Lapsed
+            BrowserStatus::Lapsed
         } else if self.confirmed != Some(order) && (order.blocks || is_removed(view, self.node)?) {
-            BrowserStanding::Suspended
+            BrowserStatus::Suspended
         } else {
-            BrowserStanding::Good
+            BrowserStatus::Good
         })
     }
 

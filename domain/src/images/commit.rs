@@ -5,7 +5,7 @@ use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_content};
 use super::manifest::{ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, part_count};
 use super::placement::Books;
 use super::receipts::{Receipt, put_receipts};
-use super::rights::upon_upload;
+use super::rights::right_on_upload;
 use super::rows::{self, ImageRow, PartOf, PartRow, UploadRow, UploadState};
 use super::shelf::Shelf;
 use super::status;
@@ -30,7 +30,7 @@ pub(crate) struct CommitUpload<'a> {
 
 impl Rule for CommitUpload<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Commit)
+        right_on_upload(view, *self.upload, Action::Commit)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

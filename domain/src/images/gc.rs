@@ -4,8 +4,8 @@
 //! again. In both cases the epoch floor rises to the tombstone's epoch, so that no older receipt counts for a later part.
 
 use super::manifest::PART_CHUNKS_MAX;
-use super::rights::upon_upload;
-use super::rows::{self, ImagesHead, PartOf, StoreOf, TombstoneRow, UploadState};
+use super::rights::right_on_upload;
+use super::rows::{self, ImagesHead, PartOf, StoreRef, TombstoneRow, UploadState};
 use crate::bounds::hold;
 use crate::id::{ChunkId, NodeId, PatientId, UploadId};
 use crate::members::rows::{store, stores};
@@ -48,21 +48,21 @@ pub fn may_unlink(view: &dyn View, what: ChunkEpoch) -> Result<bool, ViewFault> 
 }
 
 /// Collects the tombstones that one command creates. They all share one epoch.
-struct Burial {
+struct TombstoneBatch {
     at: ClusterTime,
     patient: Option<PatientId>,
-    waiting: Vec<StoreOf>,
+    waiting: Vec<StoreRef>,
     head: ImagesHead,
     changes: Changes,
 }
 
-impl Burial {
+impl TombstoneBatch {
     fn new(case: &Case<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
         let mut head = rows::images_head(case.view)?;
         head.epoch = head.epoch.saturating_add(1);
         let stores = stores(case.view, None, PAGE_ROWS_MAX)?;
         let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
-        let waiting = live.map(|(node, row)| StoreOf { node, incarnation: row.incarnation }).collect();
+        let waiting = live.map(|(node, row)| StoreRef { node, incarnation: row.incarnation }).collect();
         Ok(Self { at: case.at, patient, waiting, head, changes: Changes::new() })
     }
 
@@ -89,7 +89,7 @@ pub(crate) struct DropPart<'a> {
 
 impl Rule for DropPart<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Expire)
+        right_on_upload(view, *self.upload, Action::Expire)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -105,7 +105,7 @@ impl Rule for DropPart<'_> {
         }
         let of = PartOf { upload: id, part: *self.part };
         let held = rows::part(view, of)?.ok_or(Rejection::Unknown { what: What::Part })?;
-        let mut burial = Burial::new(case, row.patient)?;
+        let mut burial = TombstoneBatch::new(case, row.patient)?;
         let chunks: BTreeSet<ChunkId> = held.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
             delete(&mut burial.changes, rows::chunk_key(chunk, of));
@@ -146,7 +146,7 @@ impl Rule for PutTombstones<'_> {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         check_sender(case, *self.node)?;
-        let mut burial = Burial::new(case, None)?;
+        let mut burial = TombstoneBatch::new(case, None)?;
         let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|of| (of.chunk, of.epoch)).collect();
         for (chunk, seen) in distinct {
             let before = rows::tombstone(case.view, chunk)?;
@@ -177,7 +177,7 @@ impl Rule for FinishGc<'_> {
         let node = *self.node;
         check_sender(case, node)?;
         let stores: BTreeMap<NodeId, _> = stores(case.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
-        let waits = |of: &StoreOf| {
+        let waits = |of: &StoreRef| {
             let current = stores.get(&of.node).filter(|row| row.retired_at.is_none());
             of.node != node && current.is_some_and(|row| row.incarnation == of.incarnation)
         };

@@ -2,7 +2,7 @@
 //! this module only checks the minimum that every placement must meet.
 
 use super::limits::{SITES_MIN, check_placement};
-use super::rights::upon_upload;
+use super::rights::right_on_upload;
 use super::rows::{self, ExpectedRow, PartOf, PartRow, UploadRow, UploadState};
 use crate::id::{NodeId, UploadId};
 use crate::level::{LEVEL_8, level};
@@ -44,7 +44,7 @@ pub(crate) struct RePlace<'a> {
 
 impl Rule for RePlace<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, *self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -3,7 +3,7 @@
 
 use super::limits::RECEIPTS_MAX;
 use super::placement::Books;
-use super::rights::upon_upload;
+use super::rights::right_on_upload;
 use super::rows::{self, ImagesHead, PartOf, ReceiptRow, UploadState};
 use crate::bounds::hold;
 use crate::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
@@ -47,7 +47,7 @@ impl Rule for PutReceipts<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         match self.receipts.first() {
             Some(first) if self.receipts.iter().all(|receipt| receipt.upload == first.upload) => {
-                upon_upload(view, first.upload, Action::NoteCopies)
+                right_on_upload(view, first.upload, Action::NoteCopies)
             }
             _ => Ok(Right::new(Module::Images, Action::NoteCopies, Object::Many)),
         }

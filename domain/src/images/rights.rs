@@ -51,7 +51,7 @@ pub(super) fn upon(shelf: Shelf, id: ImageId, patient: Option<PatientId>, unit: 
 }
 
 /// An action on an upload needs the same right as that action on the resulting image.
-pub(super) fn upon_upload(view: &dyn View, upload: UploadId, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_upload(view: &dyn View, upload: UploadId, action: Action) -> Result<Right, ViewFault> {
     Ok(match rows::upload(view, upload)? {
         Some(row) if row.is_backup() => {
             Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Many) }
@@ -61,7 +61,7 @@ pub(super) fn upon_upload(view: &dyn View, upload: UploadId, action: Action) -> 
     })
 }
 
-pub(super) fn upon_image(view: &dyn View, id: ImageId, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_image(view: &dyn View, id: ImageId, action: Action) -> Result<Right, ViewFault> {
     Ok(match rows::image(view, id)? {
         Some(row) => upon(row.shelf(), id, row.patient, row.unit, action),
         None => Right::new(Module::Images, action, Object::Image(id)),

@@ -283,7 +283,7 @@ pub fn upload_lease_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
 /// Open uploads by the end of their leases, the earliest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn open_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::UPLOAD_LEASE, &[]));
-    behind_marks(view, &range, Order::Ascending, limit, upload)
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
 /// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -295,7 +295,7 @@ pub fn expired_uploads(
     let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
     let range =
         KeyRange::with_start(key(prefix::UPLOAD_LEASE, &[])).before(upload_lease_key(next, UploadId::default()));
-    behind_marks(view, &range, Order::Ascending, limit, upload)
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
 /// Key of an open upload's row in the index by patient.
@@ -310,7 +310,7 @@ pub fn open_uploads_of_patient(
     limit: usize,
 ) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes()]));
-    behind_marks(view, &range, Order::Ascending, limit, upload)
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
 /// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
@@ -326,7 +326,7 @@ pub fn upload_closed_key(id: UploadId) -> Vec<u8> {
 
 /// Closed uploads whose parts wait to be dropped, in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn closed_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
-    behind_marks(view, &KeyRange::with_start(key(prefix::UPLOAD_CLOSED, &[])), Order::Ascending, limit, upload)
+    rows_by_index(view, &KeyRange::with_start(key(prefix::UPLOAD_CLOSED, &[])), Order::Ascending, limit, upload)
 }
 
 pub fn part_key(of: PartOf) -> Vec<u8> {
@@ -487,11 +487,11 @@ fn images_by_time(
         let place = mark_of(at, image);
         range = range.beyond(place, order);
     }
-    behind_marks(view, &range, order, limit, image)
+    rows_by_index(view, &range, order, limit, image)
 }
 
 /// Scans an index whose keys end with a 16-byte id, and loads the row of each id.
-fn behind_marks<I: From16, T>(
+fn rows_by_index<I: IdFromBytes, T>(
     view: &dyn View,
     range: &KeyRange,
     order: Order,
@@ -509,17 +509,17 @@ fn behind_marks<I: From16, T>(
 }
 
 /// An id type that can be read from the last 16 bytes of an index key.
-trait From16: Copy {
+trait IdFromBytes: Copy {
     fn from_16(bytes: [u8; 16]) -> Self;
 }
 
-impl From16 for UploadId {
+impl IdFromBytes for UploadId {
     fn from_16(bytes: [u8; 16]) -> Self {
         Self::from_bytes(bytes)
     }
 }
 
-impl From16 for ImageId {
+impl IdFromBytes for ImageId {
     fn from_16(bytes: [u8; 16]) -> Self {
         Self::from_bytes(bytes)
     }

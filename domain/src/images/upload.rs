@@ -8,7 +8,7 @@ use super::limits::{
 };
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, fits, part_digest};
 use super::placement;
-use super::rights::{upon, upon_upload};
+use super::rights::{right_on_upload, upon};
 use super::rows::{self, ChunkRow, ImagesHead, PartOf, PartRow, UploadRow, UploadState};
 use super::shelf::Shelf;
 use crate::bounds::{contents, hold, ids, is_kind, times};
@@ -200,7 +200,7 @@ pub(crate) struct RenewIntent<'a> {
 
 impl Rule for RenewIntent<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, *self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -231,7 +231,7 @@ pub(crate) struct PutManifestPart<'a> {
 
 impl Rule for PutManifestPart<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, *self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -250,7 +250,7 @@ pub(crate) struct AbandonUpload<'a> {
 
 impl Rule for AbandonUpload<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_upload(view, *self.upload, Action::Discard)
+        right_on_upload(view, *self.upload, Action::Discard)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

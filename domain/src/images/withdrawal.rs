@@ -1,7 +1,7 @@
 //! Withdraws and reinstates images and documents. Their bytes and copies are not touched.
 
 use super::limits::check_content;
-use super::rights::upon_image;
+use super::rights::right_on_image;
 use super::rows::{self, ImageRow, Withdrawal};
 use super::shelf::Shelf;
 use super::upload::check_patient;
@@ -40,7 +40,7 @@ pub struct Withdraw {
 
 impl Rule for Withdraw {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_image(view, self.image, Action::Withdraw)
+        right_on_image(view, self.image, Action::Withdraw)
     }
 
     fn level(&self) -> u32 {
@@ -81,7 +81,7 @@ pub struct Reinstate {
 
 impl Rule for Reinstate {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon_image(view, self.image, Action::Restore)
+        right_on_image(view, self.image, Action::Restore)
     }
 
     fn level(&self) -> u32 {

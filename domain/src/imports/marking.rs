@@ -143,7 +143,7 @@ impl Imported<'_> {
                 (None, patient.is_none_or(|mark| mark.import != Some(self.import)))
             }
             _ if standing.version == 0 => (None, true),
-            _ => (Some(as_found(view, standing)?), true),
+            _ => (Some(mark_before_write(view, standing)?), true),
         };
         let is_new = before.is_none() && !matches!(subject, Subject::Merge(_));
         let count = if is_new { &mut row.created } else { &mut row.changed };
@@ -211,7 +211,7 @@ impl Target {
 }
 
 /// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
-fn as_found(view: &dyn View, standing: &Standing) -> Result<ImportMark, ViewFault> {
+fn mark_before_write(view: &dyn View, standing: &Standing) -> Result<ImportMark, ViewFault> {
     let mut mark = standing.as_mark();
     if let Some(Detail::Block(written)) = &mut mark.detail {
         *written = match agenda::block(view, written.resource, written.block.id)? {

@@ -80,7 +80,7 @@ pub fn standing(view: &dyn View, subject: Subject) -> Result<Standing, ViewFault
             patients::rows::same_person(view, *main)?.contains(&id).into()
         }
         (Subject::Block(_), Some(Detail::Block(written))) => {
-            mark.version.saturating_add((!is_as_written(view, written)?).into())
+            mark.version.saturating_add((!block_matches_mark(view, written)?).into())
         }
         (Subject::Merge(_) | Subject::Block(_), _) => 0,
     };
@@ -141,7 +141,7 @@ fn file_standing(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<Stand
     Ok(Standing { version, mark: if is_anothers { ImportMark::NONE } else { mark } })
 }
 
-fn is_as_written(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault> {
+fn block_matches_mark(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault> {
     Ok(match agenda::block(view, written.resource, written.block.id)? {
         Some(block) => !written.remove && block == written.block,
         None => {

@@ -12,8 +12,8 @@
 use super::labels::is_erased_or_hidden;
 use super::rows::{Detail, ImportItem, Subject};
 use super::standing::standing;
-use super::withdrawal::has_only;
-use crate::agenda::{self, BlockTime, Earlier, RETURNED_MAX, Returned, rows::Occupancy};
+use super::withdrawal::all_patient_objects_match;
+use crate::agenda::{self, BlockTime, Earlier, RESTORE_BOOKINGS_MAX, Returned, rows::Occupancy};
 use crate::bounds::NO_TOKEN;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId, UploadId};
 use crate::patients::{self, Merge};
@@ -95,10 +95,10 @@ impl Undo<'_> {
     /// # Errors
     /// The rows cannot be read.
     pub fn fate(&self, item: &ImportItem) -> Planned {
-        self.fate_within(item, CPF_CHAIN_MAX)
+        self.plan_with_depth(item, CPF_CHAIN_MAX)
     }
 
-    fn fate_within(&self, item: &ImportItem, depth: u32) -> Planned {
+    fn plan_with_depth(&self, item: &ImportItem, depth: u32) -> Planned {
         if self.is_erased(item.subject)? {
             return Ok(Fate::Void);
         }
@@ -191,7 +191,7 @@ impl Undo<'_> {
                     }
                 }
             }
-            if wanted.len() > RETURNED_MAX {
+            if wanted.len() > RESTORE_BOOKINGS_MAX {
                 return leave(Left::Taken);
             }
             unit.get_or_insert(row.slot.unit);
@@ -242,7 +242,7 @@ impl Undo<'_> {
                 is_alone &= other == id || self.goes(Subject::Merge(other))?;
             }
         }
-        if !is_alone || !has_only(self.view, id, &|subject| self.goes(subject))? {
+        if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.goes(subject))? {
             return Ok(Fate::Leave(Left::Changed));
         }
         Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, Fate::WithdrawPatient(id)))
@@ -277,7 +277,7 @@ impl Undo<'_> {
     fn frees(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
         let item = self.open_item(Subject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
-        Ok(match self.fate_within(&item, depth)? {
+        Ok(match self.plan_with_depth(&item, depth)? {
             Fate::WithdrawPatient(_) => true,
             Fate::RestorePatient { to, .. } => self.cpf_of(holder, to)? != Some(cpf),
             _ => false,

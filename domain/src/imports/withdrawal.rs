@@ -2,7 +2,7 @@
 
 use super::rows::Subject;
 use super::standing::standing;
-use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::bounds::hold;
 use crate::consents::rows as consents;
 use crate::id::PatientId;
@@ -44,7 +44,7 @@ impl Rule for WithdrawPatient {
         hold(case.import.is_some(), Field::Kind)?;
         let (view, row) = (case.view, patients::check_active(case.view, self.0)?);
         let is_alone = patients::rows::same_person(view, self.0)?.len() == 1;
-        if !is_alone || !has_only(view, self.0, &|subject| Ok(standing(view, subject)?.is_gone()))? {
+        if !is_alone || !all_patient_objects_match(view, self.0, &|subject| Ok(standing(view, subject)?.is_gone()))? {
             return Err(Rejection::StillInUse.into());
         }
         Ok(Done::changed(row.version, patients::withdraw(view, case.at, self.0, row)?))
@@ -52,7 +52,7 @@ impl Rule for WithdrawPatient {
 }
 
 /// Whether `fits` accepts every booking, record, consent, file and open upload of one registration.
-pub(super) fn has_only(
+pub(super) fn all_patient_objects_match(
     view: &dyn View,
     patient: PatientId,
     fits: &dyn Fn(Subject) -> Result<bool, ViewFault>,
@@ -60,7 +60,7 @@ pub(super) fn has_only(
     let (order, limit) = (Order::Ascending, PAGE_ROWS_MAX);
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let bookings = |after| {
-        let page = agenda::agenda(view, AgendaOf::Patient(patient), ever, AgendaShow::All, after, limit)?;
+        let page = agenda::agenda(view, AgendaOwner::Patient(patient), ever, AgendaFilter::All, after, limit)?;
         let cursor =
             |appointment, row: agenda::AppointmentRow| AgendaCursor { start: row.slot.interval.start, appointment };
         Ok(page.into_iter().map(|(id, row)| (Subject::Booking(id), cursor(id, row))).collect())

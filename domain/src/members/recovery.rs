@@ -30,7 +30,7 @@ impl ClusterRow {
     }
 
     /// Whether a quorum recovery dropped this node.
-    pub fn went_on_without(&self, node: NodeId) -> bool {
+    pub fn dropped_by_recovery(&self, node: NodeId) -> bool {
         self.newest().is_some_and(|row| node < row.next_node && !row.recovery.kept.contains(&node))
     }
 
@@ -61,7 +61,7 @@ impl Rule for Recovery {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
         for kept in &self.kept {
-            if rows::node(case.view, *kept)?.is_none() || cluster.went_on_without(*kept) {
+            if rows::node(case.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
                 return Err(Rejection::Unknown { what: What::Node }.into());
             }
         }

@@ -24,7 +24,7 @@ pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
     let decided: BTreeMap<NodeId, StandingRow> = rows::standings(view, NODES_MAX)?.into_iter().collect();
     let nodes = rows::every_node(view)?;
     let standing = |id: &NodeId, row: &NodeRow| {
-        if cluster.as_ref().is_some_and(|cluster| cluster.went_on_without(*id)) {
+        if cluster.as_ref().is_some_and(|cluster| cluster.dropped_by_recovery(*id)) {
             return Standing::Removed;
         }
         let asked = if row.description.voter { Standing::Voter } else { Standing::Learner };
@@ -39,7 +39,7 @@ pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
 /// The rows cannot be read.
 pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
     let decided = rows::standing(view, node)?.is_some_and(|row| row.standing == Standing::Removed);
-    Ok(decided || rows::cluster(view)?.is_some_and(|cluster| cluster.went_on_without(node)))
+    Ok(decided || rows::cluster(view)?.is_some_and(|cluster| cluster.dropped_by_recovery(node)))
 }
 
 /// The members that may hold the root key.

@@ -3,7 +3,7 @@
 //! patients it showed. A program that lists one patient's bookings or records leaves an entry too. A program that lists a whole
 //! agenda leaves none, because that list holds ids and no names.
 
-use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::audit::rows::audit_newest;
 use crate::bounds::{hold, operators_reason, times};
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
@@ -188,7 +188,7 @@ fn add_bookings_of_days(
     for (unit, days) in days.collect::<BTreeSet<_>>() {
         let mut after = None;
         loop {
-            let page = agenda::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+            let page = agenda::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
             let Some((id, last)) = page.last() else { break };
             after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
             bookings.extend(page.iter().map(|(id, _)| *id));

@@ -1,7 +1,7 @@
 //! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
 //! even if the next leader reads the same entries again.
 
-use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
+use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on_matter, saved};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, MatterId};
 use crate::level::{LEVEL_5, LEVEL_6, level};
@@ -21,7 +21,7 @@ const HOUR_MS: i64 = 3_600_000;
 const PEAK_DAYS: u32 = 30;
 const PEAKS_MAX: usize = 256;
 /// Only this many of the newest alerts have their count updated when the use continues.
-const GROWING_MAX: usize = 100;
+const UPDATED_ALERTS_MAX: usize = 100;
 const MAIL_BYTES_MAX: usize = 4 << 10;
 
 /// The kinds of unusual use.
@@ -86,14 +86,14 @@ pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
 }
 
 /// Returns the alert that covers this use, if the alert's count is lower than the use's.
-pub fn outgrown(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
+pub fn alert_with_lower_count(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
     if level(view)? < LEVEL_6 {
         return Ok(None);
     }
     let covers = |row: &AlertRow| {
         (found.mark(-found.kind.quiet_ms())..found.mark(found.kind.quiet_ms())).contains(&row.found.mark(0))
     };
-    Ok(matters(view, None, GROWING_MAX)?.into_iter().find(covers).filter(|row| row.found.count < found.count))
+    Ok(matters(view, None, UPDATED_ALERTS_MAX)?.into_iter().find(covers).filter(|row| row.found.count < found.count))
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -239,7 +239,7 @@ impl Rule for NoteUse {
             about.push(About { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
         }
         if let Some(Alert { found, .. }) = &self.alert
-            && let Some(mut row) = outgrown(case.view, found)?
+            && let Some(mut row) = alert_with_lower_count(case.view, found)?
         {
             row.found.count = found.count;
             edit.put(matter_key::<AlertRow>(row.number), &row);
@@ -256,7 +256,7 @@ pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
 
 impl Rule for ReviewAlert {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on::<AlertRow>(view, self.0, Action::Review)
+        right_on_matter::<AlertRow>(view, self.0, Action::Review)
     }
 
     fn level(&self) -> u32 {

@@ -1,7 +1,7 @@
 //! A patient asks for a copy of their data. The data protection officer cannot read charts, so the request names one clinician
 //! who may.
 
-use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_on, saved};
+use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_on_matter, saved};
 use crate::bounds::times;
 use crate::id::{ActorId, MatterId, PatientId};
 use crate::imports::is_erased_or_hidden;
@@ -17,7 +17,7 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// The clinician's permission lasts twice the legal deadline. A forgotten request must not keep a chart open for years.
-const PERMITTED_MS: i64 = 30 * 86_400_000;
+const EXPORT_PERMISSION_MS: i64 = 30 * 86_400_000;
 
 /// A patient's request for a copy of their data.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -53,7 +53,7 @@ impl CopyRow {
     /// The end of the clinician's permission, unless the request ends earlier.
     #[must_use]
     pub fn permitted_until(&self) -> ClusterTime {
-        ClusterTime::saturating_from_millis(self.opened.at.millis().saturating_add(PERMITTED_MS))
+        ClusterTime::saturating_from_millis(self.opened.at.millis().saturating_add(EXPORT_PERMISSION_MS))
     }
 
     /// Whether this actor may read the whole copy now.
@@ -175,5 +175,5 @@ impl Rule for EndCopy {
 /// The right names the patient, so that the patient's own audit trail shows each step.
 fn right(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
     let patient = matter::<CopyRow>(view, number)?.map(|row| row.asked.patient);
-    Ok(Right { patient, ..right_on::<CopyRow>(view, number, action)? })
+    Ok(Right { patient, ..right_on_matter::<CopyRow>(view, number, action)? })
 }

@@ -6,7 +6,7 @@
 
 use super::affected::Scope;
 use super::alerts::{self, AlertRow};
-use super::matter::{Matter, Signed, check_id, known, next_number, right_on, saved};
+use super::matter::{Matter, Signed, check_id, known, next_number, right_on_matter, saved};
 use super::settings::{Settings, settings};
 use crate::bounds::{hold, times};
 use crate::id::MatterId;
@@ -344,7 +344,7 @@ pub struct AddEntry {
 
 impl Rule for AddEntry {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on::<IncidentRow>(view, self.number, Action::Amend)
+        right_on_matter::<IncidentRow>(view, self.number, Action::Amend)
     }
 
     fn level(&self) -> u32 {

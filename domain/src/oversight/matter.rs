@@ -73,7 +73,7 @@ pub(super) fn saved<T: Matter>(row: &T) -> Done {
     Done { version: row.number(), ..Done::row(matter_key::<T>(row.number()), row) }
 }
 
-pub(super) fn right_on<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
     Ok(Right::new(Module::Privacy, action, matter::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
 }
 

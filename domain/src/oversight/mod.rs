@@ -28,7 +28,8 @@ mod settings;
 
 pub use affected::{Scope, affected, may_affect_others};
 pub use alerts::{
-    Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, is_raised, outgrown, peak_before, watch,
+    Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, alert_with_lower_count, is_raised, peak_before,
+    watch,
 };
 pub use copies::{CopyRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{

@@ -8,7 +8,7 @@ use super::duties::{Duties, Proposal};
 use super::is_staff;
 use super::manage::{check_oversees, check_units, current, has_other_manager, is_only_manager, ticket};
 use super::rows::{self, Access, PersonRow};
-use super::takeover::{check_manager_agrees, is_guarded};
+use super::takeover::{check_manager_agrees, needs_more_than_operator};
 use crate::bounds::contents;
 use crate::directory;
 use crate::id::{ActorId, PractitionerId};
@@ -85,7 +85,7 @@ impl Rule for Amend {
             check_oversees(case, &duties.units)?;
             check_units(case.view, &duties.units)?;
             let proposal = Proposal { duties, by: case.actor, invitation: self.invitation };
-            if needs_no_second(case, &row, &proposal.duties)? {
+            if needs_no_second_person(case, &row, &proposal.duties)? {
                 return take_effect(case, row, proposal);
             }
             row.proposal = Some(proposal);
@@ -154,13 +154,14 @@ pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorI
 
 /// Whether new duties apply without a second person. As with invitations, a manager decides alone about staff, and the first
 /// manager needs no approval.
-fn needs_no_second(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
+fn needs_no_second_person(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
     if case.actor.id == row.id {
         return Ok(false);
     }
     let stays_staff = is_staff(row.role) && is_staff(duties.role);
     let becomes_manager = row.role != Role::Manager && duties.role == Role::Manager;
-    let is_first = becomes_manager && !has_other_manager(case.view, row)? && !is_guarded(case.view, duties.role)?;
+    let is_first =
+        becomes_manager && !has_other_manager(case.view, row)? && !needs_more_than_operator(case.view, duties.role)?;
     Ok(is_first || (stays_staff && case.actor.role == Role::Manager))
 }
 

@@ -4,7 +4,7 @@ use super::approval::check_another_reviewer;
 use super::duties::includes;
 use super::manage::check_oversees;
 use super::rows::{self, EmergencyRow, later};
-use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaFilter, AgendaOwner};
 use crate::agenda::{Slot, check_in};
 use crate::bounds::contents;
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
@@ -56,7 +56,7 @@ pub fn has_emergency(view: &dyn View, reader: &Actor, patient: PatientId, at: Cl
 }
 
 fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
-    let bookings = agenda::agenda(view, AgendaOf::Patient(patient), window, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+    let bookings = agenda::agenda(view, AgendaOwner::Patient(patient), window, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
     let is_near = |slot: Slot| is_own(reader, slot.unit) && (window.start..window.end).contains(&slot.interval.start);
     for (id, row) in &bookings {
         if row.state == AppointmentState::Cancelled || !is_own(reader, row.slot.unit) {

@@ -288,7 +288,7 @@ pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
 /// invitation.
 fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
     let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager)
-        || (is_only_manager(case.view, &row)? && !takeover::is_guarded(case.view, row.role)?);
+        || (is_only_manager(case.view, &row)? && !takeover::needs_more_than_operator(case.view, row.role)?);
     let invitation = Some(ticket(digest, case.at));
     Ok(PersonRow {
         awaits_second_to: (!is_enough).then_some(case.actor),

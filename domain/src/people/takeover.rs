@@ -30,24 +30,24 @@ pub(super) const RESTORE: Actor = {
 };
 
 /// Whether an invitation link for this role needs more than an operator's approval.
-pub(super) fn is_guarded(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
-    Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_managed))
+pub(super) fn needs_more_than_operator(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
+    Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_been_manager))
 }
 
-fn has_managed(row: &PersonRow) -> bool {
+fn has_been_manager(row: &PersonRow) -> bool {
     row.was_manager.is_some() || row.role == Role::Manager && (row.access.is_enrolled() || row.signed_in_at.is_some())
 }
 
 /// Records that the person was a manager. Otherwise an operator could end the only manager's access, and invite a "first" one.
 pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
-    if has_managed(before) {
+    if has_been_manager(before) {
         edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
     }
 }
 
 /// Refuses the confirmation of a login of this role, if it needs a manager and neither of the two people is one.
 pub(super) fn check_manager_agrees(case: &Case<'_>, first: Actor, role: Role) -> Result<(), Stop> {
-    let is_needed = is_guarded(case.view, role)? || first == RESTORE && level(case.view)? >= LEVEL_8;
+    let is_needed = needs_more_than_operator(case.view, role)? || first == RESTORE && level(case.view)? >= LEVEL_8;
     if is_needed && !is_manager(&first) && !is_manager(&case.actor) {
         return Err(Rejection::NeedsManager.into());
     }
@@ -61,7 +61,7 @@ fn is_manager(actor: &Actor) -> bool {
 /// Starts the waiting period of a new link if it needs one, and returns whether it does.
 pub(super) fn begin_wait(case: &Case<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
     let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
-    let waits = is_guarded(case.view, row.role)? && !rows::people(case.view)?.iter().any(could_confirm);
+    let waits = needs_more_than_operator(case.view, row.role)? && !rows::people(case.view)?.iter().any(could_confirm);
     if waits {
         edit.put(wait_key(row.id), &waits::due_after(case.view, waits::ANNOUNCED_DAYS)?);
     }

@@ -19,7 +19,7 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
 /// One log entry deletes at most this many objects: about as many rows as a hundred bookings write.
-const SWEPT_MAX: usize = 128;
+const SWEEP_OBJECTS_MAX: usize = 128;
 
 /// Checks every rule again, and destroys the keys of the erasure with this number. If a check fails, cancels the erasure instead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
@@ -111,7 +111,7 @@ impl Rule for Sweep {
             return Err(Rejection::NotThisStep.into());
         };
         let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
-        let (mut edit, mut room) = (Edit::new(case.view), SWEPT_MAX);
+        let (mut edit, mut room) = (Edit::new(case.view), SWEEP_OBJECTS_MAX);
         for one in &row.patients {
             if room > 0 {
                 room -= sweep(&mut edit, one.patient, room, &mut sources)?;

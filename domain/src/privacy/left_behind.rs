@@ -83,7 +83,7 @@ pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Resul
 }
 
 /// Records the servers and the copies that were added after the restored time.
-pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn note_later_holders(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_5 {
         return Ok(());
     }

@@ -128,7 +128,9 @@ impl Rule for Cancel {
         if row.basis == Basis::Doubted {
             people::check_own_session(case.view, &case.actor)?;
             match row.cancelled_by {
-                None => return step(case, &ErasureRow { cancelled_by: Some(case.actor), ..undecide(row) }, None),
+                None => {
+                    return step(case, &ErasureRow { cancelled_by: Some(case.actor), ..reset_approvals(row) }, None);
+                }
                 Some(first) => people::check_another_person(case, Party::Login(first.id))?,
             }
         }
@@ -195,12 +197,12 @@ fn stop_all(case: &Case<'_>, edit: &mut Edit<'_>, all: Vec<ErasureRow>, cause: I
 /// Returns the erasure as cancelled. A doubted erasure instead keeps hiding its patients, and two people must decide again.
 pub(super) fn stopped(row: ErasureRow, case: &Case<'_>, cause: Interruption) -> ErasureRow {
     match row.basis {
-        Basis::Doubted => undecide(row),
+        Basis::Doubted => reset_approvals(row),
         _ => ErasureRow { stage: Stage::Cancelled(case.at, cause), ..row },
     }
 }
 
-pub(super) fn undecide(row: ErasureRow) -> ErasureRow {
+pub(super) fn reset_approvals(row: ErasureRow) -> ErasureRow {
     ErasureRow { requested_by: None, confirmed: None, stage: Stage::Requested, ..row }
 }
 

@@ -1,8 +1,8 @@
 //! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
 
-use super::left_behind::note_later;
+use super::left_behind::note_later_holders;
 use super::list::{holders, visible};
-use super::request::undecide;
+use super::request::reset_approvals;
 use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage};
 use super::sweep::{destroy_key, list_key, sweep};
 use super::tokens::carry_tokens;
@@ -56,11 +56,11 @@ pub fn hide(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn stop_waiting(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     for row in rows::open_erasures(view)?.into_iter().filter(ErasureRow::is_undecided) {
         let row = match row.basis {
-            Basis::Doubted => undecide(row),
+            Basis::Doubted => reset_approvals(row),
             _ => ErasureRow { stage: Stage::Cancelled(at, Interruption::Restore), ..row },
         };
         row.save(&mut edit)?;
@@ -81,7 +81,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
     } else if level::level(restored)? < LEVEL_5 {
         return Ok(Changes::new());
     }
-    note_later(&mut edit, newest, at)?;
+    note_later_holders(&mut edit, newest, at)?;
     let of_kind = |prefix| KeyRange::with_start(key(prefix, &[]));
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));

@@ -4,7 +4,7 @@
 //! time at which the cluster stored it.
 
 use super::rows::{self, CHART_YEARS_MIN, PrivacyHead};
-use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow, Occupancy};
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner, Occupancy};
 use crate::bounds::hold;
 use crate::id::{AppointmentId, PatientId};
 use crate::images::rows::{self as images, ImageCursor, ImageRow};
@@ -105,7 +105,8 @@ impl Latest {
     fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
         let mut after = None;
         loop {
-            let page = agenda::agenda(view, AgendaOf::Patient(patient), EVER, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+            let page =
+                agenda::agenda(view, AgendaOwner::Patient(patient), EVER, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
             for (id, row) in &page {
                 let start = row.slot.interval.start;
                 self.booking = self.booking.max(Some(start));

@@ -2,7 +2,7 @@
 
 use super::retention::EVER;
 use super::rows;
-use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaFilter, AgendaOwner};
 use crate::consents::rows as consents;
 use crate::id::{KeyId, PatientId};
 use crate::images::{self, rows as files};
@@ -49,7 +49,7 @@ pub(super) fn sweep(
     let held = imports::erase_held(edit, patient, limit, sources)?;
     let held = held + crate::identifiers::erase(edit, patient, limit - held)?;
     let (limit, mut gone) = (limit - held, Vec::new());
-    for (id, row) in agenda::agenda(edit, AgendaOf::Patient(patient), EVER, AgendaShow::All, None, limit)? {
+    for (id, row) in agenda::agenda(edit, AgendaOwner::Patient(patient), EVER, AgendaFilter::All, None, limit)? {
         edit.write(agenda::erase(edit, id, &row)?);
         gone.push(Subject::Booking(id));
     }

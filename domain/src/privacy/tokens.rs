@@ -25,7 +25,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-const ELSEWHERE: PatientId = PatientId::from_bytes([0; 16]);
+const FOREIGN_PATIENT: PatientId = PatientId::from_bytes([0; 16]);
 const RELEASED: Tag = Tag([0; 32]);
 /// Each migration to a new cluster adds one key.
 const FOREIGN_KEYS_MAX: usize = 16;
@@ -119,7 +119,7 @@ impl Rule for NoteForeignTokens {
             put(&mut changes, row, sealed);
         }
         hold(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
-        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, ELSEWHERE)));
+        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, FOREIGN_PATIENT)));
         Ok(Done::unlisted(changes))
     }
 }
@@ -183,7 +183,7 @@ fn current_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault>
 }
 
 fn is_erased(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
-    Ok(patient == ELSEWHERE || imports::is_erased_or_hidden(view, patient)?)
+    Ok(patient == FOREIGN_PATIENT || imports::is_erased_or_hidden(view, patient)?)
 }
 
 fn token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {

@@ -17,7 +17,7 @@ use minicbor::{Decode, Encode};
 
 /// A unit's report that it has no provisional work is trusted for this long. The unit may be cut off and accept new work
 /// afterwards.
-pub const DRAINED_MS_MAX: i64 = 10 * 60 * 1_000;
+pub const DRAINED_REPORT_TTL_MS: i64 = 10 * 60 * 1_000;
 
 /// The leader advances the wait clock, unless another leader has done so meanwhile.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
@@ -50,8 +50,10 @@ impl Rule for CountMinutes {
         let (mut edit, now) = (Edit::new(case.view), self.seen.saturating_add(self.minutes));
         edit.put(waits::clock_key(), &now);
         people::finish_waits(case, &mut edit, now)?;
-        let mut news: Vec<_> =
-            dues(case.view)?.into_iter().filter(|(due, _)| waits::begins_a_day(*due, self.seen, now)).collect();
+        let mut news: Vec<_> = wait_deadlines(case.view)?
+            .into_iter()
+            .filter(|(due, _)| waits::begins_a_day(*due, self.seen, now))
+            .collect();
         news.dedup_by_key(|(_, kind)| *kind);
         news.into_iter().try_for_each(|(_, kind)| announce_in(case, &mut edit, kind))?;
         Ok(Done::unlisted(edit.into_changes()))
@@ -64,11 +66,11 @@ impl Rule for CountMinutes {
 /// The rows cannot be read.
 pub fn is_waiting(view: &dyn View) -> Result<bool, ViewFault> {
     let now = waits::minute(view)?;
-    Ok(dues(view)?.into_iter().any(|(due, _)| due > now))
+    Ok(wait_deadlines(view)?.into_iter().any(|(due, _)| due > now))
 }
 
 /// Returns the minute at which each wait ends, with the kind of its daily e-mail.
-fn dues(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
+fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
     let erasures = rows::open_erasures(view)?.into_iter().filter_map(|row| match row.stage {
         Stage::Waiting(due) => Some((due, Sensitive::ErasureWaits)),
         _ => None,
@@ -108,7 +110,8 @@ impl Rule for NoteDrained {
 /// # Errors
 /// The rows cannot be read.
 pub fn undrained_units(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
-    let counts = |word: Drained| word.minute >= due && now.millis().saturating_sub(word.at.millis()) <= DRAINED_MS_MAX;
+    let counts =
+        |word: Drained| word.minute >= due && now.millis().saturating_sub(word.at.millis()) <= DRAINED_REPORT_TTL_MS;
     let mut units = Vec::new();
     for unit in layout::units(view)? {
         units.extend((!rows::drained(view, unit)?.is_some_and(counts)).then_some(unit));

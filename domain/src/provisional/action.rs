@@ -1,6 +1,6 @@
 //! The kinds of work that a unit accepts while it is cut off.
 
-use super::{Manner, Topic};
+use super::{LostAccessPolicy, Topic};
 
 /// The kind of a provisional request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,13 +48,13 @@ impl Action {
     }
 
     /// Returns how delivery treats such a request if its author has lost their access.
-    pub(crate) const fn manner(self) -> Manner {
+    pub(crate) const fn manner(self) -> LostAccessPolicy {
         match self {
-            Self::RegisterPatient | Self::Book | Self::AddRecord | Self::AddFile => Manner::Adds,
-            Self::GrantConsent | Self::RevokeConsent | Self::Emergency => Manner::Adds,
-            Self::AmendPatient | Self::Move | Self::ChangeState | Self::AmendBooking => Manner::Changes,
-            Self::AmendRecord | Self::WithdrawRecord | Self::EndAccess => Manner::Changes,
-            Self::SignIn | Self::NoteName => Manner::Records,
+            Self::RegisterPatient | Self::Book | Self::AddRecord | Self::AddFile => LostAccessPolicy::Adds,
+            Self::GrantConsent | Self::RevokeConsent | Self::Emergency => LostAccessPolicy::Adds,
+            Self::AmendPatient | Self::Move | Self::ChangeState | Self::AmendBooking => LostAccessPolicy::Changes,
+            Self::AmendRecord | Self::WithdrawRecord | Self::EndAccess => LostAccessPolicy::Changes,
+            Self::SignIn | Self::NoteName => LostAccessPolicy::Records,
         }
     }
 

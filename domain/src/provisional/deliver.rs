@@ -72,7 +72,7 @@ impl Origin {
 
 /// How delivery treats a command whose author has lost their access in the meantime.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Manner {
+pub enum LostAccessPolicy {
     /// The command only adds data, or protects a patient. It is applied, and a manager reviews it.
     Adds,
     /// The command replaces data, so it waits for approval.
@@ -85,7 +85,7 @@ pub(crate) struct Deliver<'a> {
     pub(crate) origin: &'a Origin,
     pub(crate) rule: &'a dyn Rule,
     /// `None` for a command that is never provisional.
-    pub(crate) manner: Option<Manner>,
+    pub(crate) manner: Option<LostAccessPolicy>,
     /// The same command as `rule`, if it registers a patient.
     pub(crate) registration: Option<RegisterPatient<'a>>,
 }
@@ -111,14 +111,14 @@ impl Rule for Deliver<'_> {
         if rows::request_result(case.view, self.origin.request)?.is_some() {
             return Err(Rejection::Delivered.into());
         }
-        let has_left =
-            self.manner != Some(Manner::Records) && has_lost_access(case.view, &case.actor, &self.origin.certificate)?;
-        if has_left && self.manner == Some(Manner::Changes) {
+        let has_left = self.manner != Some(LostAccessPolicy::Records)
+            && has_lost_access(case.view, &case.actor, &self.origin.certificate)?;
+        if has_left && self.manner == Some(LostAccessPolicy::Changes) {
             return Err(Rejection::NeedsApproval.into());
         }
         let mut done = match (self.rule.decide(case), &self.registration) {
             (Err(Stop::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
-                self.register_beside(case, new, patient)?
+                self.register_despite_duplicate(case, new, patient)?
             }
             (ruling, _) => ruling?,
         };
@@ -139,7 +139,7 @@ impl Rule for Deliver<'_> {
 impl Deliver<'_> {
     /// Registers a patient whose CPF another patient has, and opens a pending item. A rejection would strand the patient's notes.
     /// The CPF's token moves to the second place, where it is searchable but need not be unique.
-    fn register_beside(&self, case: &Case<'_>, new: &RegisterPatient<'_>, other: PatientId) -> Ruling {
+    fn register_despite_duplicate(&self, case: &Case<'_>, new: &RegisterPatient<'_>, other: PatientId) -> Ruling {
         let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(new.tokens).copied().take(TOKENS_MAX).collect();
         let mut done: Done = RegisterPatient { tokens: &tokens, ..*new }.decide(case)?;
         let item = self.origin.item(case, Topic::SameCpf, Object::Patient(*new.patient));

@@ -20,7 +20,7 @@ pub(crate) use deliver::Deliver;
 pub(crate) use rights::scope;
 
 pub use action::Action;
-pub use deliver::{Manner, Origin, has_lost_access};
+pub use deliver::{LostAccessPolicy, Origin, has_lost_access};
 pub use home::ServeUnit;
 pub use note::{Held, NoteDelivery, STEPS_MAX, Verdict};
 pub use resolve::Resolve;

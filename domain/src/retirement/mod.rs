@@ -4,7 +4,7 @@
 //! A retired entry keeps its history. Only bookings that end after the retirement are refused (`agenda::is_retired`).
 
 use crate::agenda::join_unit_blocks;
-use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::agenda::rows::{self as agenda, AgendaFilter, AgendaOwner};
 use crate::directory::{Entry, EntryId};
 use crate::id::AppointmentId;
 use crate::level::LEVEL_5;
@@ -65,12 +65,12 @@ impl Rule for Retire {
 /// Returns the earliest booking that has neither ended nor been closed.
 fn first_open_booking(view: &dyn View, entry: EntryId, now: ClusterTime) -> Result<Option<AppointmentId>, ViewFault> {
     let of = match entry {
-        EntryId::Unit(id) => AgendaOf::Unit(id),
-        EntryId::Practitioner(id) => AgendaOf::Practitioner(id),
-        EntryId::Room(id) => AgendaOf::Room(id),
+        EntryId::Unit(id) => AgendaOwner::Unit(id),
+        EntryId::Practitioner(id) => AgendaOwner::Practitioner(id),
+        EntryId::Room(id) => AgendaOwner::Room(id),
     };
     let coming = Interval { start: now, end: ClusterTime::MAX };
-    let held = agenda::agenda(view, of, coming, AgendaShow::Held, None, PAGE_ROWS_MAX)?;
+    let held = agenda::agenda(view, of, coming, AgendaFilter::Held, None, PAGE_ROWS_MAX)?;
     let open = held.iter().find(|(_, row)| row.state != AppointmentState::Closed);
     // A full page of closed bookings may hide an open one behind it.
     Ok(open.or(held.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))

@@ -120,7 +120,7 @@ pub(super) fn unexposed_epoch_key(epoch: u32) -> Vec<u8> {
 }
 
 /// The first epoch whose secrets are still safe in `epoch`: no rotation since then followed an exposure or a loss.
-pub fn safe_since(view: &dyn View, mut epoch: u32) -> Result<u32, ViewFault> {
+pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> Result<u32, ViewFault> {
     while epoch > 1 && view.get(&unexposed_epoch_key(epoch))?.is_some() {
         epoch -= 1;
     }

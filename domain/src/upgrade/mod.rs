@@ -7,7 +7,7 @@ mod commands;
 pub(crate) use commands::RaiseLevel;
 
 pub use crate::level::{
-    LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED, LevelRow, Leveled, admits, level,
-    level_needed, reached_at,
+    LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED, LevelRow, NeedsFormatLevel, admits,
+    level, level_needed, reached_at,
 };
 pub use commands::{Capability, PROGRAMS_MAX, nodes};

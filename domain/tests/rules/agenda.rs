@@ -4,7 +4,7 @@ use crate::world::*;
 use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::command::AppointmentState as State;
 use plantao_domain::outcome::{Resource, What};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner};
 use plantao_domain::*;
 use proptest::prelude::*;
 
@@ -151,21 +151,21 @@ impl Naive {
         }
     }
 
-    fn listed(&self, of: AgendaOf, interval: Interval, show: AgendaShow) -> Vec<AppointmentId> {
+    fn listed(&self, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
         let mut found: Vec<_> = self.0.iter().filter(|b| b.slot.interval.overlaps(&interval)).collect();
-        found.retain(|b| show == AgendaShow::All || b.holds());
+        found.retain(|b| show == AgendaFilter::All || b.holds());
         found.retain(|b| match of {
-            AgendaOf::Unit(id) => b.slot.unit == id,
-            AgendaOf::Practitioner(id) => b.slot.practitioner == id,
-            AgendaOf::Room(id) => b.slot.room == id,
-            AgendaOf::Patient(id) => b.patient == id,
+            AgendaOwner::Unit(id) => b.slot.unit == id,
+            AgendaOwner::Practitioner(id) => b.slot.practitioner == id,
+            AgendaOwner::Room(id) => b.slot.room == id,
+            AgendaOwner::Patient(id) => b.patient == id,
         });
         found.sort_by_key(|b| (b.slot.interval.start, b.id));
         found.iter().map(|b| b.id).collect()
     }
 }
 
-fn paged(world: &World, of: AgendaOf, interval: Interval, show: AgendaShow) -> Vec<AppointmentId> {
+fn paged(world: &World, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
         let page = rows::agenda(&world.rows, of, interval, show, after, 2).unwrap();
@@ -201,14 +201,14 @@ proptest! {
         }
         for n in 1..=4 {
             let agendas = [
-                AgendaOf::Unit(unit(n)),
-                AgendaOf::Practitioner(practitioner(n)),
-                AgendaOf::Room(room(n)),
-                AgendaOf::Patient(patient(n)),
+                AgendaOwner::Unit(unit(n)),
+                AgendaOwner::Practitioner(practitioner(n)),
+                AgendaOwner::Room(room(n)),
+                AgendaOwner::Patient(patient(n)),
             ];
             for of in agendas {
                 for interval in [hours(0, 100), hours(5, 6), hours(20, 30)] {
-                    for show in [AgendaShow::Held, AgendaShow::All] {
+                    for show in [AgendaFilter::Held, AgendaFilter::All] {
                         prop_assert_eq!(paged(&world, of, interval, show), naive.listed(of, interval, show));
                     }
                 }

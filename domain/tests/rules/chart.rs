@@ -102,7 +102,7 @@ fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
             let actor = actor.unwrap_or_else(|| entitled(command));
             assert_eq!(code(world.send_as(actor, command.clone())), 0, "{command:?}");
         }
-        let since = [7, 8].map(|n| separation::mixed_since(&world.rows, patient(n)).unwrap());
+        let since = [7, 8].map(|n| separation::wrong_merge_since(&world.rows, patient(n)).unwrap());
         assert!(since.iter().flatten().all(|since| *since == merged_at), "{since:?}");
         since.map(|since| since.is_some())
     };
@@ -136,7 +136,8 @@ fn a_long_trail_does_not_end_the_warning_of_a_wrong_merge() {
         let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
         assert_eq!(code(world.send(Command::NoteReads { node: NodeId(1), journal: journal(1), reads })), 0);
     }
-    let warns = |world: &World| [7, 8].map(|n| separation::mixed_since(&world.rows, patient(n)).unwrap().is_some());
+    let warns =
+        |world: &World| [7, 8].map(|n| separation::wrong_merge_since(&world.rows, patient(n)).unwrap().is_some());
     assert_eq!(warns(&world), [true, true]);
     assert_eq!(code(world.send_as(doctor, add_record(0, 7, 1))), 0);
     assert_eq!(warns(&world), [true, true], "a record of an earlier time may only have been approved");

@@ -4,7 +4,7 @@ use crate::erasure::{clinic_at, officer, remove_node};
 use crate::world::*;
 use plantao_domain::command::Tag;
 use plantao_domain::door::rows::{BROWSERS_MAX, browser, browsers, visits};
-use plantao_domain::door::{BrowserStanding, Door, JudgeBrowsers, NoteBrowser, NoteDoorUse, Ports, RenewDoor};
+use plantao_domain::door::{BrowserStatus, Door, JudgeBrowsers, NoteBrowser, NoteDoorUse, Ports, RenewDoor};
 use plantao_domain::notices::Sensitive;
 use plantao_domain::*;
 
@@ -91,7 +91,7 @@ fn using_the_gateway_does_not_keep_a_browser_known_and_only_the_first_use_is_ann
     assert_eq!(kinds, [Sensitive::DoorUsed, Sensitive::DoorOpened]);
     world.now += DAY_MS;
     let known = browser(&world.rows, &tag(1)).unwrap().unwrap();
-    assert_eq!(known.standing(&world.rows, time(world.now)).unwrap(), BrowserStanding::Lapsed);
+    assert_eq!(known.standing(&world.rows, time(world.now)).unwrap(), BrowserStatus::Lapsed);
     assert!(!enters(&mut world, 1));
 }
 

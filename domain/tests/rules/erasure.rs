@@ -322,7 +322,7 @@ fn erasure_waits_for_a_recent_drained_report_from_each_member_unit() {
     count(&mut world, due);
     assert_eq!(awaited(&world), UNITS.map(NodeId), "their words are older than the end of the wait");
     drain(&mut world, &[4]);
-    world.now += DRAINED_MS_MAX + 1;
+    world.now += DRAINED_REPORT_TTL_MS + 1;
     drain(&mut world, &[1, 2]);
     assert_eq!(awaited(&world), [NodeId(4)]);
     assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));

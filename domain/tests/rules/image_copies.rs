@@ -221,7 +221,7 @@ impl Network {
 }
 
 /// Checks all counters and indexes against the rows from which they derive.
-fn check_books(view: &MemView) {
+fn check_counters(view: &MemView) {
     let all = |prefix: u8| view.rows().range(vec![prefix]..vec![prefix + 1]);
     let uploads: Vec<(UploadId, UploadRow)> = all(rows::prefix::UPLOAD)
         .map(|(key, value)| (UploadId::from_bytes(key[1..].try_into().unwrap()), codec::decode_row(value).unwrap()))
@@ -305,7 +305,7 @@ proptest! {
             network.step(raw);
             network.check();
         }
-        check_books(&network.world.rows);
+        check_counters(&network.world.rows);
     }
 }
 

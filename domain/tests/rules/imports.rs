@@ -12,7 +12,7 @@ use plantao_domain::imports::{
 };
 use plantao_domain::outcome::{Field, Resource, What};
 use plantao_domain::patients::Merge;
-use plantao_domain::rows::{AgendaOf, AgendaShow};
+use plantao_domain::rows::{AgendaFilter, AgendaOwner};
 use plantao_domain::*;
 use proptest::prelude::*;
 
@@ -350,7 +350,7 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
 
     let view = &world.rows;
     assert_eq!(rows::patients(view, None, 100).unwrap().len(), 4);
-    assert_eq!(rows::agenda(view, AgendaOf::Unit(unit(1)), hours(0, 9), AgendaShow::All, None, 9).unwrap(), []);
+    assert_eq!(rows::agenda(view, AgendaOwner::Unit(unit(1)), hours(0, 9), AgendaFilter::All, None, 9).unwrap(), []);
     assert_eq!(blocks(view, Resource::Room(room(1)), hours(0, 9)).unwrap(), []);
     for subject in [Subject::Patient(patient(9)), Subject::Record(record(1)), Subject::Booking(appointment(1))] {
         let next = current_subject(view, subject).unwrap();

@@ -34,11 +34,11 @@ fn cluster_of(world: &World) -> cluster::ClusterRow {
 fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     let mut world = imaging();
     assert_eq!(cluster_of(&world).incarnation(), 1);
-    assert!(!cluster_of(&world).went_on_without(NodeId(2)));
+    assert!(!cluster_of(&world).dropped_by_recovery(NodeId(2)));
     assert_eq!(world.send(note(2, 1)), confirmed(2, true));
     let cluster = cluster_of(&world);
     assert_eq!((cluster.incarnation(), cluster.next_node), (2, NodeId(5)));
-    let left: Vec<u64> = (1..8).filter(|node| cluster.went_on_without(NodeId(*node))).collect();
+    let left: Vec<u64> = (1..8).filter(|node| cluster.dropped_by_recovery(NodeId(*node))).collect();
     assert_eq!(left, [2, 3, 4], "and a number that is given later has not");
     // The dropped nodes cannot become members again, and do not count towards the voters that must remain.
     let standings = layout::standings(&world.rows).unwrap();

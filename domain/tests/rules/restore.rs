@@ -2,10 +2,10 @@
 
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
-use plantao_domain::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
+use plantao_domain::agenda::{ArchivedBookingVersion, Earlier, Overlap, Returned, Slot};
 use plantao_domain::command::AppointmentState as State;
 use plantao_domain::outcome::{Field, Resource, What};
-use plantao_domain::rows::{AgendaOf, AppointmentVersionRow, LengthClass, Occupancy, prefix};
+use plantao_domain::rows::{AgendaOwner, AppointmentVersionRow, LengthClass, Occupancy, prefix};
 use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST};
 use plantao_domain::*;
 use proptest::prelude::*;
@@ -139,10 +139,10 @@ impl Memory {
             let Slot { unit, practitioner, room, interval } = now.slot;
             let (occupancy, class) = (Occupancy::of(now.state), LengthClass::of(interval));
             for of in [
-                AgendaOf::Unit(unit),
-                AgendaOf::Practitioner(practitioner),
-                AgendaOf::Room(room),
-                AgendaOf::Patient(*patient),
+                AgendaOwner::Unit(unit),
+                AgendaOwner::Practitioner(practitioner),
+                AgendaOwner::Room(room),
+                AgendaOwner::Patient(*patient),
             ] {
                 marks.insert(rows::agenda_key(of, occupancy, interval, *id));
                 if class.is_long() && now.holds() {
@@ -373,7 +373,13 @@ fn return_accepts_a_supplied_version_and_cancels_a_newer_booking() {
     world.send(state(2, 1, State::Arrived));
     let given = |slot| {
         let reason = Some(sealed("ill"));
-        Earlier::Given(Box::new(GivenBooking { version: 7, slot, state: State::Closed, encaixe: None, reason }))
+        Earlier::Given(Box::new(ArchivedBookingVersion {
+            version: 7,
+            slot,
+            state: State::Closed,
+            encaixe: None,
+            reason,
+        }))
     };
     let empty = return_all(1, vec![to(1, 1, given(slot(1, 1, 1, hours(9, 9))))]);
     assert_eq!(world.send(empty), rejected(Rejection::EmptyInterval));
@@ -401,7 +407,7 @@ fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
     let twice = vec![to_version(1, 4, 1), to_version(1, 4, 2)];
     assert_eq!(world.send(return_all(2, twice)), rejected(Rejection::Invalid { field: Field::Id }));
     assert_eq!(world.send(return_all(2, vec![])), rejected(Rejection::Invalid { field: Field::Size }));
-    let many = (0..=agenda::RETURNED_MAX as u64).map(|n| Returned {
+    let many = (0..=agenda::RESTORE_BOOKINGS_MAX as u64).map(|n| Returned {
         appointment: AppointmentId::from_bytes(*request(n).as_bytes()),
         seen_version: 1,
         to: Earlier::Cancelled,
@@ -448,7 +454,7 @@ fn a_patient_is_amended_with_a_reason_from_level_3_on() {
 
 /// Returns one sample of each command of level 3, and their prerequisites, for a cluster that starts at that level.
 pub(crate) fn samples() -> Vec<Command> {
-    let given = GivenBooking {
+    let given = ArchivedBookingVersion {
         version: 1,
         slot: hour(30),
         state: State::Arrived,

@@ -318,7 +318,7 @@ impl World {
     pub(crate) fn apply(&mut self, envelope: &Envelope) -> Applied {
         self.index += 1;
         let applied = apply(&self.rows, LogId { term: 1, index: self.index }, envelope).unwrap();
-        for (key, value) in applied.changes.iter().filter(|(key, _)| rows::is_put_once(key)) {
+        for (key, value) in applied.changes.iter().filter(|(key, _)| rows::is_never_overwritten(key)) {
             assert!(value.is_none() || !self.rows.rows().contains_key(key), "stores do not look what was there");
         }
         for (key, owner) in applied.changes.keys().filter_map(|key| Some((key, rows::owner_key(key)?))) {

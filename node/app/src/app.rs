@@ -34,7 +34,7 @@ use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Part
 use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::outbox::Outbox;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
-use plantao_node_raft::consensus::{Consensus, Stopped, take_leave};
+use plantao_node_raft::consensus::{Consensus, Stopped, announce_stop};
 use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlet, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
 use plantao_node_services::join::Invitations;
@@ -42,7 +42,7 @@ use plantao_node_services::lead::ForcedElection;
 use plantao_node_services::lock::{Farewell, Locks};
 use plantao_node_services::members::Members;
 use plantao_node_services::processes::RestartOrder;
-use plantao_node_services::survivor::{Order, Survivors};
+use plantao_node_services::survivor::{Order, QuorumRecoverer};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, metrics};
 use plantao_node_store::chunks::DirectoryOptions;
@@ -230,7 +230,7 @@ impl App {
         );
         let members =
             Members::new(requests.clone(), keeper.clone(), core.tls.identity(), config.members.replace_silent_after);
-        let (survivors, orders) = Survivors::new(
+        let (survivors, orders) = QuorumRecoverer::new(
             requests.clone(),
             core.identity.cluster_name.clone(),
             core.affiliation(),
@@ -375,7 +375,7 @@ impl App {
                 warn!("requests were still open; they are cut off");
             }
             self.listeners.shut().await;
-            take_leave(&self.core.consensus, self.core.affiliation(), &self.core.channels).await;
+            announce_stop(&self.core.consensus, self.core.affiliation(), &self.core.channels).await;
             self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
             self.tasks.shutdown().await;
             self.core.stop().await;

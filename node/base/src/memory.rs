@@ -8,9 +8,9 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The memory that Linux leaves on a server with 1 GB. At or above this limit, caches and queues have their full sizes.
-const AMPLE_BYTES: u64 = 896 << 20;
+const FULL_CACHES_MEMORY_BYTES: u64 = 896 << 20;
 /// The memory that Linux leaves on a server with 512 MB, the least that is tested. Below it, no cache or queue shrinks further.
-const LIMIT_BYTES_MIN: u64 = AMPLE_BYTES / 2;
+const LIMIT_BYTES_MIN: u64 = FULL_CACHES_MEMORY_BYTES / 2;
 /// With less free memory, bulk work slows down. An import adds less than this before the other nodes learn of the shortage.
 const FREE_BYTES_MIN: u64 = 96 << 20;
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -28,7 +28,7 @@ pub fn scaled(full: u64) -> u64 {
     if is_inline() {
         return full;
     }
-    full * (*LIMIT_BYTES).clamp(LIMIT_BYTES_MIN, AMPLE_BYTES) / AMPLE_BYTES
+    full * (*LIMIT_BYTES).clamp(LIMIT_BYTES_MIN, FULL_CACHES_MEMORY_BYTES) / FULL_CACHES_MEMORY_BYTES
 }
 
 /// Returns the memory limit in MiB if it is so low that Linux may kill the node. Always `None` in a simulation.
@@ -62,14 +62,14 @@ fn read(file: ReadFile<'_>) -> Option<Memory> {
         Some(Memory { limit_bytes: field(&text, "MemTotal:")? << 10, free_bytes: field(&text, "MemAvailable:")? << 10 })
     });
     let groups = file("/proc/self/cgroup").unwrap_or_default();
-    groups.lines().flat_map(|line| of_groups(file, line)).chain(of_machine).reduce(|one, other| Memory {
+    groups.lines().flat_map(|line| cgroup_limits(file, line)).chain(of_machine).reduce(|one, other| Memory {
         limit_bytes: one.limit_bytes.min(other.limit_bytes),
         free_bytes: one.free_bytes.min(other.free_bytes),
     })
 }
 
 /// Returns the limits of the cgroup in one line of `/proc/self/cgroup` and of its ancestors, for cgroup v1 or v2.
-fn of_groups(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
+fn cgroup_limits(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
     let (root, path, limit, used) = match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
         Some(("", path)) => ("/sys/fs/cgroup", path, "memory.max", "anon "),
         Some(("memory", path)) => ("/sys/fs/cgroup/memory", path, "memory.limit_in_bytes", "total_rss "),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The time reserved for the answer to reach the caller. A short timeout reserves a fifth of its length instead.
-const WAY_BACK: Duration = Duration::from_millis(200);
+const RESPONSE_MARGIN: Duration = Duration::from_millis(200);
 
 tokio::task_local! {
     /// The deadline for the response to the current request.
@@ -30,7 +30,7 @@ impl CallerTimeout {
 
     /// Runs `request` with a deadline that [`bounded`] can read. Returns `None` if the request times out.
     pub async fn wait<T>(self, request: impl Future<Output = T>) -> Option<T> {
-        let (now, way_back) = (Instant::now(), WAY_BACK.min(self.0 / 5));
+        let (now, way_back) = (Instant::now(), RESPONSE_MARGIN.min(self.0 / 5));
         let by = now + (self.0 - way_back);
         tokio::time::timeout_at(by + way_back / 2, ANSWER_BY.scope(by, request)).await.ok()
     }

@@ -1,6 +1,6 @@
 //! Writes and syncs a small file for as long as the node runs, so that an idle node also notices a disk that hangs or refuses.
 
-use crate::consensus::{Consensus, DiskFault, FREQUENT};
+use crate::consensus::{Consensus, DiskFault, SLOW_PROBES_MIN};
 use plantao_node_base::work::blocking;
 use std::fs::File;
 use std::io::{self, ErrorKind};
@@ -24,7 +24,7 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
             timer.set_refuses(matches!(written, Ok(Err(_))));
             timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
             // The first few probes run back to back, so that one slow sync at the start raises no alarm.
-            if count >= FREQUENT {
+            if count >= SLOW_PROBES_MIN {
                 sleep(PROBE_EVERY).await;
             }
         }

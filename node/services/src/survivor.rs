@@ -116,7 +116,7 @@ impl Refusal {
 
 /// Checks and accepts requests for a quorum recovery. Cheap to clone.
 #[derive(Clone)]
-pub struct Survivors {
+pub struct QuorumRecoverer {
     requests: Requests,
     network: String,
     us: Affiliation,
@@ -124,7 +124,7 @@ pub struct Survivors {
     orders: mpsc::Sender<Order>,
 }
 
-impl Survivors {
+impl QuorumRecoverer {
     /// `network` is the name of the cluster of the node `us`. An accepted [`Order`] goes to the receiver of the channel.
     pub fn new(
         requests: Requests,

@@ -35,7 +35,7 @@ use tracing::error;
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// A task that ran for this long has recovered, and its restart delay returns to the minimum.
-const CALM_AFTER: Duration = Duration::from_secs(10 * 60);
+const BACKOFF_RESET_AFTER: Duration = Duration::from_secs(10 * 60);
 /// The node warns about a task's failure for this long.
 const WARN_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -280,7 +280,7 @@ async fn supervise(
             return;
         }
         report.note(task);
-        if began.elapsed() >= CALM_AFTER {
+        if began.elapsed() >= BACKOFF_RESET_AFTER {
             pause = PAUSE_MIN;
         }
         let how = if ended.is_err() { "panicked" } else { "ended" };

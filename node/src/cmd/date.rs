@@ -7,7 +7,7 @@ use plantao_message::{Phrase, text};
 use std::io::{BufRead, IsTerminal, Write};
 
 /// 2026-12-01 in Unix seconds. This program was written later, so an earlier date is wrong.
-const WRITTEN: i64 = 1_796_083_200;
+const EARLIEST_PLAUSIBLE_DATE: i64 = 1_796_083_200;
 /// A certificate is normally used soon after it is issued. This limit allows for a weekend in between.
 const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 
@@ -15,7 +15,7 @@ const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 fn doubt(now: i64, certificate_not_before: i64) -> Option<String> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
     let of = moment(certificate_not_before);
-    if now < WRITTEN {
+    if now < EARLIEST_PLAUSIBLE_DATE {
         Some(Phrase("server-program-newer").to_string())
     } else if now < certificate_not_before {
         Some(text!("server-node-certificate-valid", of).to_string())
@@ -57,7 +57,7 @@ mod tests {
 
     #[test]
     fn a_date_that_does_not_fit_program_or_certificate_is_questioned() {
-        let issued = WRITTEN + 30 * DAY;
+        let issued = EARLIEST_PLAUSIBLE_DATE + 30 * DAY;
         for (now, part) in [
             (946_684_800, "newer"),
             (issued - 1, "valid only from 2026-12-31T00:00:00Z"),

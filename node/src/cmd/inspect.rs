@@ -1,7 +1,7 @@
 //! `plantaod inspect` and `plantaod verify`: examine a stopped node's directory without writing to it.
 
 use super::log_copies::Entries;
-use super::ownership::KeepOwner;
+use super::ownership::OwnershipGuard;
 use super::replay_check::ReplayArguments;
 use super::{ConfigArguments, exit};
 use anyhow::Context;
@@ -97,7 +97,7 @@ fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
 fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
     let config = config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = KeepOwner::of(&data);
+    let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
     let key = storage_key(&config, &data, &identity)?;

@@ -80,7 +80,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         .to_string();
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
-        check_reached(&config, &paths, peer, find_token(&text)?).await?;
+        check_reachable_from_member(&config, &paths, peer, find_token(&text)?).await?;
     }
     let ticket = Ticket { paths, peer: peer.clone(), token: text, phrase };
     let joined = join(&config, ticket, &Platform::default()).await?;
@@ -101,7 +101,12 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
 
 /// Asks a member whether it can connect back to this node. Other problems are left for the join itself to report.
 #[expect(clippy::print_stderr, reason = "a command's output")]
-async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, token: &str) -> anyhow::Result<()> {
+async fn check_reachable_from_member(
+    config: &Config,
+    paths: &CredentialsPaths,
+    peer: &str,
+    token: &str,
+) -> anyhow::Result<()> {
     let Ok(credentials) = Credentials::load(paths, std::time::SystemTime::now()) else { return Ok(()) };
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let at = &config.node.peer_address;

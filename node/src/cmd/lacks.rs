@@ -18,7 +18,7 @@ pub(super) type Take<'a> = &'a mut dyn FnMut(ChunkId) -> Result<bool>;
 
 /// The result of checking all chunks. Each loss is also recorded in the `Sources`.
 #[derive(Default)]
-pub(super) struct Walked {
+pub(super) struct ChunkScan {
     /// The total size of the images.
     pub(super) bytes: u64,
     /// Chunks that no source has, and whose loss no operator has accepted before.
@@ -30,7 +30,7 @@ pub(super) struct Walked {
     pub(super) unfinished: u64,
 }
 
-impl Walked {
+impl ChunkScan {
     /// Calls `take` for each chunk of all images, documents and backups of computers.
     pub(super) fn all(sources: &Sources, view: &dyn View, take: Take<'_>) -> Result<Self> {
         let mut walked = Self::images(sources, view, |_| true, take)?;
@@ -93,7 +93,7 @@ impl Lacks {
     ///
     /// # Errors
     /// Something is lost, and the operator has not accepted that.
-    pub(super) fn of(sources: &Sources, replayed: &Replayed, walked: &Walked) -> Result<Self> {
+    pub(super) fn of(sources: &Sources, replayed: &Replayed, walked: &ChunkScan) -> Result<Self> {
         sources.bucket_warnings().into_iter().for_each(warn);
         Ok(Self {
             lost: sources.check_loss()?,

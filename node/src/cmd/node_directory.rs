@@ -1,7 +1,7 @@
 //! Reads the newest rows from a stopped node's directory. The directory may be a copy whose files date from different moments. A
 //! node must never vote with such a log, but the entries that the log marks as committed are committed.
 
-use crate::cmd::ownership::KeepOwner;
+use crate::cmd::ownership::OwnershipGuard;
 use anyhow::Context;
 use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
 use plantao_message::{Phrase, text};
@@ -28,7 +28,7 @@ pub(super) struct NodeDirectory {
     data: DataDir,
     seal: Arc<StorageSeal>,
     _lock: DirectoryLock,
-    _owner: KeepOwner,
+    _owner: OwnershipGuard,
 }
 
 /// The log entries that the returned rows do not reflect.
@@ -52,7 +52,7 @@ impl NodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(super) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data = DataDir::new(&config.node.data_dir);
-        let keep_owner = KeepOwner::of(&data);
+        let keep_owner = OwnershipGuard::of(&data);
         let lock = data.lock().context(in_use)?;
         let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
         let key = storage_key(config, &data, &identity)?;

@@ -113,7 +113,7 @@ pub(super) fn quoted(path: &Path) -> String {
 }
 
 /// Returns the uid that would own a new file in `directory`. A container or a network disk may map root to another user.
-fn writes_as(directory: &Path) -> io::Result<u32> {
+fn new_file_owner(directory: &Path) -> io::Result<u32> {
     let path =
         directory.join(format!("owner.{}{}", std::process::id(), plantao_node_store::storage::fs::TEMPORARY_SUFFIX));
     let made = fs::OpenOptions::new().write(true).create_new(true).open(&path)?;
@@ -130,7 +130,7 @@ pub(super) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
     let (data, chunks) = (DataDir::new(&config.node.data_dir), config.chunk_dir());
     if geteuid().is_root() {
         let Ok(identity) = fs::metadata(data.identity()) else { return Ok(()) };
-        if identity.uid() == 0 || writes_as(data.root()).is_ok_and(|owner| owner == identity.uid()) {
+        if identity.uid() == 0 || new_file_owner(data.root()).is_ok_and(|owner| owner == identity.uid()) {
             return Ok(());
         }
         let owner = User::of(&identity);
@@ -266,9 +266,9 @@ impl Foreign {
 
 /// A guard that, when dropped, gives the files that root created in a node's directory to the node's owner.
 #[derive(Debug)]
-pub(super) struct KeepOwner(Option<(PathBuf, u32, u32)>);
+pub(super) struct OwnershipGuard(Option<(PathBuf, u32, u32)>);
 
-impl KeepOwner {
+impl OwnershipGuard {
     /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
     pub(super) fn of(data: &DataDir) -> Self {
         let owner = fs::metadata(data.identity()).or_else(|_| fs::metadata(data.root()));
@@ -277,7 +277,7 @@ impl KeepOwner {
     }
 }
 
-impl Drop for KeepOwner {
+impl Drop for OwnershipGuard {
     fn drop(&mut self) {
         let Some((root, user, group)) = self.0.take() else { return };
         let mut directories = vec![root];
@@ -324,7 +324,7 @@ mod tests {
         let mut foreign = Foreign::default();
         foreign.node(&data);
         assert!(foreign.found.is_empty(), "{:?}", foreign.found);
-        assert_eq!(writes_as(data.root()).unwrap(), geteuid().as_raw());
+        assert_eq!(new_file_owner(data.root()).unwrap(), geteuid().as_raw());
         assert_eq!(fs::read_dir(data.root()).unwrap().count(), 6, "nothing stays behind");
     }
 }

@@ -3,7 +3,7 @@
 use super::archived::{ArchiveArguments, Progress};
 use super::erasures;
 use super::inspect::Output;
-use super::lacks::{Lacks, Walked};
+use super::lacks::{ChunkScan, Lacks};
 use plantao_client::import::intake::scratch_directory;
 use plantao_client::time::format_rfc3339;
 use plantao_message::text;
@@ -38,7 +38,7 @@ impl ReplayArguments {
         let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let replayed =
             replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
-        let walked = Walked::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
+        let walked = ChunkScan::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
         let lacks = Lacks::of(&sources, &replayed, &walked)?;
 

@@ -1,7 +1,7 @@
 //! The restic repositories in restored rows, for `restore`, `verify`, `extract` and drills. No node runs here.
 
 use super::archived::Progress;
-use super::lacks::{Take, Walked};
+use super::lacks::{ChunkScan, Take};
 use anyhow::{Result, ensure};
 use data_encoding::HEXLOWER;
 use plantao_client::archive::sha256;
@@ -14,7 +14,7 @@ use plantao_node_data::requests::Plaintext;
 
 /// Calls `take` for each chunk of all computers' backup files, including files that restic has deleted but an operator can
 /// restore. A missing chunk is a loss, unless its file had not reached two sites.
-pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, walked: &mut Walked) -> Result<()> {
+pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, walked: &mut ChunkScan) -> Result<()> {
     let (progress, mut done) = (Progress::new(), 0_u64);
     for computer in rows::computers(view)? {
         let (mut from, copied_below) = (0, copied_below(view, computer.id)?);

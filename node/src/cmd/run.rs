@@ -34,7 +34,8 @@ pub struct Run {
 /// # Errors
 /// The node does not start, or stops by itself.
 pub async fn run(arguments: &Run) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_store::crypto::process::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     plantao_node_local::local_network::open_to_owner().context(Phrase("server-demo-relays-cannot-allowed"))?;
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
@@ -133,7 +134,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         }
         order = app.ordered() => {
             app.stop().await;
-            return go_on_alone(config, order).await;
+            return recover_quorum_and_restart(config, order).await;
         }
     }
     app.stop().await;
@@ -142,8 +143,8 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
 
 /// Makes the stopped node the only voter of a new incarnation, and restarts the process on its directory. If that fails, the
 /// process exits with an error, and its supervisor restarts it.
-async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
-    let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
+async fn recover_quorum_and_restart(config: Config, order: Order) -> anyhow::Result<()> {
+    let recovering = tokio::task::spawn_blocking(move || quorum::recover_stopped_node(&config, &order));
     let incarnation = recovering.await.context(Phrase("server-recovery-interrupted"))??;
     info!(incarnation, "the cluster continues with this node alone; the node restarts");
     Err(anyhow::Error::new(program::start_anew()).context(Phrase("server-directory-recovered")))

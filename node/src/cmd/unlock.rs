@@ -16,7 +16,7 @@ use plantao_message::Phrase;
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_base::work::may_block;
-use plantao_node_services::lock::{Asker, BoxState};
+use plantao_node_services::lock::{BoxState, UnlockClient};
 use plantao_node_services::{names, time_floor};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -56,7 +56,8 @@ struct Service {
 
 /// Runs until the lock is turned off.
 pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_store::crypto::process::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let key_box = KeyBox::find(&arguments.config.config)?.context(NOT_LOCKED)?;
     key_box.prepare_memory()?;
     if arguments.mount {
@@ -211,9 +212,9 @@ fn operator_of(key: &Path) -> Option<String> {
 }
 
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
-pub(super) fn asker(config: &Config, seed: &[u8; 32]) -> anyhow::Result<Asker> {
+pub(super) fn asker(config: &Config, seed: &[u8; 32]) -> anyhow::Result<UnlockClient> {
     let network = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?.cluster_name;
-    Ok(Asker(plantao_client::pki::locked_tls(seed, &network, &config.tls.roots, floor(config))?))
+    Ok(UnlockClient(plantao_client::pki::locked_tls(seed, &network, &config.tls.roots, floor(config))?))
 }
 
 pub(super) fn now_ms(config: &Config) -> i64 {

@@ -24,7 +24,7 @@ use tracing::warn;
 pub const FILE_BYTES_MAX: u64 = 2 << 20;
 const POSITION: &str = "position";
 /// The temporary name of a file being copied into the mirror. The file's writer may be using the usual temporary name.
-const MENDING: &str = "mending";
+const MIRROR_COPY_TEMPORARY: &str = "mending";
 const DAMAGED_SUFFIX: &str = ".damaged";
 
 /// The name of a file in an outbox.
@@ -78,7 +78,7 @@ pub enum Mirror {
 pub struct OutboxFiles {
     directory: PathBuf,
     mirror: Option<PathBuf>,
-    /// Writes continue while the mirror fails. [`Self::mend_mirror`] brings the mirror up to date again.
+    /// Writes continue while the mirror fails. [`Self::resync_mirror`] brings the mirror up to date again.
     is_mirror_failing: AtomicBool,
     mirror_failures: AtomicU64,
     observer: Option<Arc<dyn FileObserver>>,
@@ -109,12 +109,14 @@ impl OutboxFiles {
         self.directories().for_each(remove_half_written);
         let mut own = list(&self.directory)?;
         let Some(mirror) = &self.mirror else { return Ok(own) };
-        let Some(theirs) = self.in_mirror(make_mirror(mirror).and_then(|()| list(mirror))) else { return Ok(own) };
+        let Some(theirs) = self.track_mirror_result(make_mirror(mirror).and_then(|()| list(mirror))) else {
+            return Ok(own);
+        };
         if !own.is_subset(&theirs) {
             self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
         for name in theirs.difference(&own.clone()) {
-            if let Some(bytes) = self.in_mirror(read(mirror, &name.to_string())) {
+            if let Some(bytes) = self.track_mirror_result(read(mirror, &name.to_string())) {
                 fs::create_dir_durably(&self.directory)?;
                 self.write_in(&self.directory, &name.to_string(), &bytes)?;
                 own.insert(*name);
@@ -124,7 +126,7 @@ impl OutboxFiles {
     }
 
     /// Copies missing files to the mirror, while writes continue. Returns whether the mirror has files for [`Self::load`].
-    pub fn mend_mirror(&self) -> bool {
+    pub fn resync_mirror(&self) -> bool {
         let Some(mirror) = &self.mirror else { return false };
         let failures = self.mirror_failures.load(Ordering::Relaxed);
         let mend = || {
@@ -134,12 +136,12 @@ impl OutboxFiles {
                 // Skip an unreadable file. Either its request was delivered meanwhile, or reading the request will report the
                 // damage.
                 let Ok(bytes) = read(&self.directory, &name) else { continue };
-                self.write_in(mirror, MENDING, &bytes)?;
-                fs::rename_durably(&mirror.join(MENDING), &mirror.join(name))?;
+                self.write_in(mirror, MIRROR_COPY_TEMPORARY, &bytes)?;
+                fs::rename_durably(&mirror.join(MIRROR_COPY_TEMPORARY), &mirror.join(name))?;
             }
             Ok(!theirs.is_subset(&own))
         };
-        let has_more = self.in_mirror(mend());
+        let has_more = self.track_mirror_result(mend());
         if self.mirror_failures.load(Ordering::Relaxed) == failures {
             self.is_mirror_failing.store(false, Ordering::Relaxed);
         }
@@ -227,7 +229,7 @@ impl OutboxFiles {
         fs::create_dir_durably(&self.directory)?;
         self.write_in(&self.directory, name, bytes)?;
         if let Some(mirror) = &self.mirror {
-            self.in_mirror(self.write_in(mirror, name, bytes));
+            self.track_mirror_result(self.write_in(mirror, name, bytes));
         }
         Ok(())
     }
@@ -251,7 +253,7 @@ impl OutboxFiles {
         Ok(())
     }
 
-    fn in_mirror<T>(&self, result: Result<T, FsError>) -> Option<T> {
+    fn track_mirror_result<T>(&self, result: Result<T, FsError>) -> Option<T> {
         if let Err(error) = &result {
             self.mirror_failures.fetch_add(1, Ordering::Relaxed);
             if !self.is_mirror_failing.swap(true, Ordering::Relaxed) {
@@ -366,7 +368,7 @@ mod tests {
         assert_eq!((files.mirror(), mirror.exists()), (Mirror::Failing, false));
 
         std::fs::create_dir(root.path().join("disk")).unwrap();
-        assert!(!files.mend_mirror());
+        assert!(!files.resync_mirror());
         assert_eq!(
             (files.mirror(), read(&mirror, &request(1).to_string()).unwrap()),
             (Mirror::Whole, b"first".to_vec())

@@ -137,9 +137,9 @@ pub(super) fn many<A: Wire>(answers: impl Stream<Item = Result<A, Status>> + Sen
 }
 
 /// A method of a trait, bound to its service, in the form that tonic calls.
-struct Handler<In>(Arc<dyn Fn(Request<In>) -> Answering + Send + Sync>);
+struct Handler<In>(Arc<dyn Fn(Request<In>) -> ResponseStreamFuture + Send + Sync>);
 
-type Answering = BoxFuture<Response<BoxStream<Outgoing>>, Status>;
+type ResponseStreamFuture = BoxFuture<Response<BoxStream<Outgoing>>, Status>;
 
 impl<In: Send + 'static> Handler<In> {
     fn new<T: Send + Sync + 'static, Q: 'static, A: 'static>(
@@ -168,13 +168,13 @@ impl<In> Clone for Handler<In> {
 impl<In> Service<Request<In>> for Handler<In> {
     type Response = Response<BoxStream<Outgoing>>;
     type Error = Status;
-    type Future = Answering;
+    type Future = ResponseStreamFuture;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Status>> {
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, request: Request<In>) -> Answering {
+    fn call(&mut self, request: Request<In>) -> ResponseStreamFuture {
         (self.0)(request)
     }
 }

@@ -15,11 +15,11 @@ mod whereabouts;
 
 pub(crate) use browser::{Browser, short_code};
 pub(crate) use pass::PASS_LIFE;
-pub(crate) use visitors::{Computer, Through};
-pub(crate) use whereabouts::{Elsewhere, LastHeard};
+pub(crate) use visitors::{Computer, GatewayClient};
+pub(crate) use whereabouts::{LastServerReport, MissingWork};
 
 use crate::App;
-use crate::sight::Sight;
+use crate::sight::ClusterView;
 use crate::standing::Standing;
 use crate::transport::{self, Certificate};
 use axum::http::{HeaderMap, HeaderValue};
@@ -86,7 +86,7 @@ impl Door {
         self.known().rehearsal_ends.is_some_and(|end| Instant::now() < end)
     }
 
-    fn service(&self, sight: &Sight) -> Service {
+    fn service(&self, sight: &ClusterView) -> Service {
         match sight.standing {
             Standing::Down => Service::Down,
             Standing::Works if self.is_rehearsing() => Service::Rehearsal,
@@ -125,7 +125,7 @@ fn number_in<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T>
 }
 
 /// Returns a client that makes one attempt at this unit's node, and never fails over to another node.
-pub(crate) fn own_node(sight: &Sight, time_max: Duration) -> Cluster {
+pub(crate) fn own_node(sight: &ClusterView, time_max: Duration) -> Cluster {
     let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
     let own = sight.nodes.addresses().first().and_then(|address| sight.nodes.only(address));
     own.unwrap_or_else(|| sight.own_node.clone()).with_policy(once)

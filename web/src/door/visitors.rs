@@ -8,7 +8,7 @@
 //! only one CORS preflight. The origin needs no check, because there are no cookies here that another site could abuse.
 
 use super::local::{PASS, add_pass, add_people, brought_people};
-use super::{Browser, LastHeard, Service, own_node, short_code};
+use super::{Browser, LastServerReport, Service, own_node, short_code};
 use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
@@ -43,7 +43,7 @@ const CORS: [(&str, &str); 5] = [
     ("cache-control", "no-store"),
 ];
 /// Assets that a suspended browser may load. Blocking their own unit's server suspends a manager, who must still see the outcome.
-const OF_FRAME: [&str; 12] = [
+const FRAME_ASSET_REQUESTS: [&str; 12] = [
     "GET /style.css",
     "GET /agenda.css",
     "GET /patient.css",
@@ -62,14 +62,14 @@ const HOST: &str = "door.invalid";
 
 /// Describes a browser that has come through the gateway, and its home unit.
 #[derive(Clone, Default)]
-pub(crate) struct Through {
+pub(crate) struct GatewayClient {
     /// The short name of the browser's home unit.
     pub(crate) unit: String,
     /// The short code by which a manager tells this browser from others.
     pub(crate) code: String,
     /// The origin of the home unit's web app, as the browser claims it. It is used only in links shown to this browser.
     pub(crate) origin: String,
-    pub(crate) last_heard: LastHeard,
+    pub(crate) last_heard: LastServerReport,
     pub(crate) computer: Computer,
     /// The browser counts as outside the clinic.
     pub(crate) needs_code: bool,
@@ -79,7 +79,7 @@ pub(crate) struct Through {
     pub(crate) browser: Bytes,
 }
 
-impl Through {
+impl GatewayClient {
     /// Returns a warning that offline work may be missing, if no browser saw the home unit's server stop.
     pub(crate) fn doubt(&self) -> Option<&'static str> {
         (!self.last_heard.saw_stop && matches!(self.computer, Computer::Stopped | Computer::Locked))
@@ -148,10 +148,12 @@ async fn answer(app: &App, pages: Router, request: Request, location: &Location)
     let brought =
         request.headers().get(PASS).and_then(|pass| open.passes.open(browser, pass.as_bytes(), app.door.now_ms()));
     let token = brought.as_ref().map(|(_, desk)| desk.token.clone()).unwrap_or_default();
-    let is_of_frame =
-        request.headers().get("plantao-request").is_some_and(|asked| OF_FRAME.iter().any(|one| asked == one));
+    let is_of_frame = request
+        .headers()
+        .get("plantao-request")
+        .is_some_and(|asked| FRAME_ASSET_REQUESTS.iter().any(|one| asked == one));
     let (through, brought) = match admit(app, browser, token, request.headers(), location).await {
-        Err("suspended") if is_of_frame => (Through::default(), None),
+        Err("suspended") if is_of_frame => (GatewayClient::default(), None),
         admitted => (admitted?, brought),
     };
     let ticket = brought.map_or_else(String::new, |(ticket, desk)| {
@@ -183,7 +185,7 @@ async fn admit(
     token: String,
     headers: &HeaderMap,
     location: &Location,
-) -> Result<Through, &'static str> {
+) -> Result<GatewayClient, &'static str> {
     let sight = app.sight.borrow().clone();
     if app.door.service(&sight) != Service::Works {
         return Err("wait");
@@ -191,12 +193,12 @@ async fn admit(
     let request = AdmitBrowserRequest { browser: browser.id(), token };
     let answer = own_node(&sight, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
     let is_away = !location.beside_node_ids.contains(&answer.node_id);
-    let report = LastHeard::of(headers);
+    let report = LastServerReport::of(headers);
     match answer.admission() {
         Admission::Unspecified => Err("unknown"),
         Admission::NotNeeded => Err("not-needed"),
         Admission::Suspended => Err("suspended"),
-        admission @ (Admission::Granted | Admission::PageMoved) => Ok(Through {
+        admission @ (Admission::Granted | Admission::PageMoved) => Ok(GatewayClient {
             needs_code: admission == Admission::PageMoved && is_away,
             is_away,
             browser: browser.id(),
@@ -217,7 +219,7 @@ async fn admit(
 }
 
 /// Builds the inner request from scratch, so that the visitor cannot forge an internal header.
-fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: Through) -> Option<Request> {
+fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: GatewayClient) -> Option<Request> {
     let (head, body) = request.into_parts();
     let (method, path) = head
         .headers

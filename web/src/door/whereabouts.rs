@@ -1,14 +1,14 @@
 //! Tracks where a unit's latest changes are, from the reports of its browsers. Only browsers see both sides of an outage.
 //!
 //! ```text
-//! provisional work, then the computer stops       the stand-in lacks it     `LastHeard`
-//! work at the door, then a return without line    the computer lacks it     `Elsewhere`
+//! provisional work, then the computer stops       the stand-in lacks it     `LastServerReport`
+//! work at the door, then a return without line    the computer lacks it     `MissingWork`
 //! ```
 //! One browser's report applies to its whole unit. Service workers repeat their reports, so a restarted web app relearns them.
 
 use super::local::WAITING;
 use super::{Door, number_in};
-use crate::sight::Sight;
+use crate::sight::ClusterView;
 use crate::standing::Standing;
 use crate::when;
 use axum::http::HeaderMap;
@@ -20,7 +20,7 @@ const SAME_MOMENT_MS: i64 = 10_000;
 #[derive(Default)]
 pub(super) struct Work {
     /// The newest report about each node, by node name. Only admitted browsers add entries.
-    last_heard: BTreeMap<String, LastHeard>,
+    last_heard: BTreeMap<String, LastServerReport>,
     /// When a browser of this unit last saved a form through the gateway.
     saved_elsewhere_ms: i64,
     /// This web app has served its staff ever since its data was last current, so they had no reason to use the gateway.
@@ -29,7 +29,7 @@ pub(super) struct Work {
 
 /// The last state that a visitor's own server reported to the browser.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct LastHeard {
+pub(crate) struct LastServerReport {
     at_ms: i64,
     /// The number of changes that existed only on that server.
     pub(crate) waiting: u32,
@@ -39,7 +39,7 @@ pub(crate) struct LastHeard {
 
 /// Whether this unit's staff have saved work through the gateway that this server lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Elsewhere {
+pub(crate) enum MissingWork {
     Certainly,
     /// The web app was out of service, and a browser that saved through the gateway may be closed and unable to report.
     Possibly,
@@ -55,7 +55,7 @@ impl Work {
     }
 }
 
-impl LastHeard {
+impl LastServerReport {
     pub(super) fn of(asked: &HeaderMap) -> Self {
         let (waiting, now_ms) = (number_in(asked, WAITING).unwrap_or(0), when::now_ms());
         let at_ms = number_in(asked, "plantao-heard-ago").map_or(0, |ms| now_ms.saturating_sub_unsigned(ms));
@@ -83,13 +83,13 @@ impl LastHeard {
 
 impl Door {
     /// Records `report`, and returns the newest report about this node.
-    pub(super) fn last_heard(&self, node: String, report: LastHeard) -> LastHeard {
+    pub(super) fn last_heard(&self, node: String, report: LastServerReport) -> LastServerReport {
         let mut known = self.known();
         let newest = known.work.last_heard.entry(node).or_insert(report);
         // Gateway latency blurs the times. Among near-equal times, a report of waiting changes wins, then one that saw the stop.
-        let weight = |heard: &LastHeard| match heard {
-            LastHeard { waiting: 1.., .. } => heard.at_ms + SAME_MOMENT_MS,
-            LastHeard { saw_stop: true, .. } => heard.at_ms + SAME_MOMENT_MS / 2,
+        let weight = |heard: &LastServerReport| match heard {
+            LastServerReport { waiting: 1.., .. } => heard.at_ms + SAME_MOMENT_MS,
+            LastServerReport { saw_stop: true, .. } => heard.at_ms + SAME_MOMENT_MS / 2,
             _ => heard.at_ms,
         };
         *newest = std::cmp::max_by_key(*newest, report, weight);
@@ -101,12 +101,12 @@ impl Door {
         work.saved_elsewhere_ms = work.saved_elsewhere_ms.max(at_ms);
     }
 
-    pub(crate) fn work_elsewhere(&self, sight: &Sight) -> Option<Elsewhere> {
+    pub(crate) fn work_elsewhere(&self, sight: &ClusterView) -> Option<MissingWork> {
         let (is_open, known) = (self.is_open() != Some(false), self.known());
         match sight.standing {
             Standing::Works | Standing::DisksFull | Standing::Down => None,
-            _ if known.work.saved_elsewhere_ms > sight.data_ms => Some(Elsewhere::Certainly),
-            _ => (is_open && !known.work.has_served_throughout).then_some(Elsewhere::Possibly),
+            _ if known.work.saved_elsewhere_ms > sight.data_ms => Some(MissingWork::Certainly),
+            _ => (is_open && !known.work.has_served_throughout).then_some(MissingWork::Possibly),
         }
     }
 }
@@ -116,14 +116,14 @@ mod tests {
     use super::*;
 
     const LOST_MS: i64 = 1_000_000;
-    const WITNESS: LastHeard = LastHeard { at_ms: LOST_MS - 3_000, waiting: 0, saw_stop: true };
-    const ASLEEP: LastHeard = LastHeard { at_ms: LOST_MS - 60_000, ..WITNESS };
+    const WITNESS: LastServerReport = LastServerReport { at_ms: LOST_MS - 3_000, waiting: 0, saw_stop: true };
+    const ASLEEP: LastServerReport = LastServerReport { at_ms: LOST_MS - 60_000, ..WITNESS };
 
     #[test]
     fn only_a_browser_that_saw_the_server_stop_confirms_an_empty_outbox() {
-        let others = [ASLEEP, WITNESS.without_stop(), LastHeard { waiting: 1, ..WITNESS }];
+        let others = [ASLEEP, WITNESS.without_stop(), LastServerReport { waiting: 1, ..WITNESS }];
         assert!(WITNESS.stopped_empty(LOST_MS) && !others.iter().any(|heard| heard.stopped_empty(LOST_MS)));
-        assert!(!LastHeard::of(&HeaderMap::new()).stopped_empty(LOST_MS));
+        assert!(!LastServerReport::of(&HeaderMap::new()).stopped_empty(LOST_MS));
     }
 
     #[test]
@@ -132,7 +132,7 @@ mod tests {
         let report = |node: &str, heard| door.last_heard(node.to_owned(), heard);
         report("centro", WITNESS);
         assert!(report("centro", ASLEEP).stopped_empty(LOST_MS) && !report("sul", ASLEEP).stopped_empty(LOST_MS));
-        report("centro", LastHeard { at_ms: WITNESS.at_ms - 500, waiting: 2, saw_stop: false });
+        report("centro", LastServerReport { at_ms: WITNESS.at_ms - 500, waiting: 2, saw_stop: false });
         assert_eq!(report("centro", WITNESS).waiting, 2);
     }
 }

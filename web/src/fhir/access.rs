@@ -3,7 +3,7 @@
 //! A cached token grants nothing. It only selects the queue and the defaults; the node checks the token in every call.
 
 use super::issue::Issue;
-use super::program::{Program, Surroundings};
+use super::program::{Program, ProgramContext};
 use plantao_client::Cluster;
 use plantao_client::images::sha256_of;
 use std::collections::HashMap;
@@ -33,7 +33,7 @@ pub(crate) struct Access {
 
 #[derive(Clone)]
 struct Known {
-    surroundings: Arc<Surroundings>,
+    surroundings: Arc<ProgramContext>,
     asked: Instant,
 }
 
@@ -69,7 +69,7 @@ impl Access {
     }
 
     async fn ask(&self, cluster: &Cluster, digest: [u8; 32]) -> Result<Known, Issue> {
-        let surroundings = match Surroundings::ask(cluster).await {
+        let surroundings = match ProgramContext::ask(cluster).await {
             Err(issue) if matches!(issue.status, 400 | 401) => {
                 self.known().remove(&digest);
                 return Err(Issue::no_token());

@@ -19,20 +19,20 @@ pub(super) const PAGE_MAX: u32 = 500;
 pub(super) struct Program {
     /// A client whose calls carry the program's token.
     pub(super) cluster: Cluster,
-    pub(super) surroundings: Arc<Surroundings>,
+    pub(super) surroundings: Arc<ProgramContext>,
     /// The base URL of `/fhir`, as this program addresses it.
     pub(super) base: String,
 }
 
 /// Context that is cached for a few seconds and shared by the requests of one token.
-pub(super) struct Surroundings {
+pub(super) struct ProgramContext {
     pub(super) program_id: Bytes,
     grant: v1::ProgramGrant,
     pub(super) zones: Vec<v1::UnitZone>,
     units_of_rooms: Mutex<HashMap<Bytes, Bytes>>,
 }
 
-impl Surroundings {
+impl ProgramContext {
     pub(super) async fn ask(cluster: &Cluster) -> Result<Self, Issue> {
         let v1::GetGrantResponse { program_id, grant, .. } = cluster.get_grant(v1::GetGrantRequest {}).await?;
         let listed = cluster.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;

@@ -5,7 +5,7 @@ use super::metadata::{Family, Type};
 use super::program::Program;
 use super::query::Query;
 use super::reply::Reply;
-use super::write::{self, Sent};
+use super::write::{self, SubmittedResource};
 use super::{directory, search};
 use futures_util::future::BoxFuture;
 use plantao_client::Id;
@@ -102,7 +102,7 @@ impl Interaction {
         })
     }
 
-    pub(super) fn into_write(self) -> Result<Sent, Issue> {
+    pub(super) fn into_write(self) -> Result<SubmittedResource, Issue> {
         let (Route::Write(kind, id), Some(resource)) = (self.route, self.resource) else {
             return Err(Issue::new(
                 400,
@@ -117,6 +117,6 @@ impl Interaction {
             self.query.allow(&[])?;
             Query::parse(self.if_none_exist.split_once('?').map_or(&self.if_none_exist, |(_, query)| query))?
         };
-        Sent::new(kind, id, resource, &self.if_match, &condition)
+        SubmittedResource::new(kind, id, resource, &self.if_match, &condition)
     }
 }

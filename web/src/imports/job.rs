@@ -10,7 +10,7 @@
 use super::Choices;
 use super::work::{self, Work};
 use crate::problem::Problem;
-use crate::upload::{Files, Received};
+use crate::upload::{Files, UploadedFile};
 use axum::http::StatusCode;
 use plantao_client::import::ImportReport;
 use plantao_client::{Cluster, Id};
@@ -21,7 +21,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 pub(crate) struct Job {
     pub(crate) id: Id,
-    pub(crate) file: Received,
+    pub(crate) file: UploadedFile,
     /// The token of the session that sent the file.
     pub(super) session: String,
     turns: Arc<Semaphore>,
@@ -40,7 +40,7 @@ pub(crate) struct State {
 
 #[derive(Clone)]
 pub(crate) enum Stage {
-    Working(Step, Advance),
+    Working(Step, ImportProgress),
     /// The preview is ready. With `has_changed`, the person had confirmed a different preview, and nothing was written.
     Previewed {
         report: Arc<ImportReport>,
@@ -59,7 +59,7 @@ pub(crate) enum Step {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Advance {
+pub(crate) enum ImportProgress {
     /// The job is queued, because other jobs hold all permits.
     Waiting,
     Reading,
@@ -71,8 +71,8 @@ pub(crate) enum Advance {
 }
 
 impl Job {
-    pub(super) fn new(id: Id, session: &str, file: Received, room: Files, turns: Arc<Semaphore>) -> Arc<Self> {
-        let stage = Stage::Working(Step::Preview, Advance::Waiting);
+    pub(super) fn new(id: Id, session: &str, file: UploadedFile, room: Files, turns: Arc<Semaphore>) -> Arc<Self> {
+        let stage = Stage::Working(Step::Preview, ImportProgress::Waiting);
         let state = watch::Sender::new(State { revision: 0, choices: Arc::default(), stage, used: Instant::now() });
         Arc::new(Self { id, file, session: session.to_owned(), turns, state, _room: room })
     }
@@ -146,7 +146,7 @@ impl Job {
             }
             state.revision += 1;
             state.choices = Arc::clone(&work.choices);
-            state.stage = Stage::Working(step, Advance::Waiting);
+            state.stage = Stage::Working(step, ImportProgress::Waiting);
             true
         });
         if !is_begun {

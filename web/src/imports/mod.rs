@@ -8,10 +8,10 @@ mod job;
 mod work;
 
 pub(crate) use choices::Choices;
-pub(crate) use job::{Advance, Job, Stage, State, Step};
+pub(crate) use job::{ImportProgress, Job, Stage, State, Step};
 
 use crate::problem::Problem;
-use crate::upload::{Files, Received};
+use crate::upload::{Files, UploadedFile};
 use axum::http::StatusCode;
 use plantao_client::Id;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -54,7 +54,7 @@ impl Imports {
     }
 
     /// Replaces the session's earlier job, unless that one is importing.
-    pub(crate) fn add(&self, session: &str, file: Received, room: Files) -> Result<Arc<Job>, Problem> {
+    pub(crate) fn add(&self, session: &str, file: UploadedFile, room: Files) -> Result<Arc<Job>, Problem> {
         let id = Id::random().map_err(plantao_client::Error::Randomness)?;
         let mut jobs = self.jobs();
         let own = jobs.iter().position(|other| other.session == session);

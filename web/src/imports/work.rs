@@ -1,8 +1,8 @@
 //! Reads an upload and runs the importer with the person's own session. Everything here blocks its thread.
 
-use super::{Advance, Choices, Stage, Step};
+use super::{Choices, ImportProgress, Stage, Step};
 use crate::problem::Problem;
-use crate::upload::Received;
+use crate::upload::UploadedFile;
 use axum::http::StatusCode;
 use plantao_client::Cluster;
 use plantao_client::import::intake::{Corrections, Export, Fault};
@@ -15,7 +15,7 @@ use std::time::Instant;
 
 const COPIED_BYTES: u64 = 256 << 10;
 
-type OnAdvance<'a> = &'a (dyn Fn(Step, Advance) + Send + Sync);
+type OnAdvance<'a> = &'a (dyn Fn(Step, ImportProgress) + Send + Sync);
 
 pub(super) struct Work {
     pub(super) choices: Arc<Choices>,
@@ -29,8 +29,8 @@ impl Work {
         if self.confirmed.is_some() { Step::Recheck } else { Step::Preview }
     }
 
-    pub(super) async fn run(&self, file: &Received, on_advance: OnAdvance<'_>) -> Result<Stage, Problem> {
-        on_advance(self.first_step(), Advance::Reading);
+    pub(super) async fn run(&self, file: &UploadedFile, on_advance: OnAdvance<'_>) -> Result<Stage, Problem> {
+        on_advance(self.first_step(), ImportProgress::Reading);
         let export = Arc::new(open(file, &self.choices, remembered(&self.cluster, &self.choices).await?)?);
         let preview = self.import(&export, self.first_step(), self.choices.dry_run(), on_advance).await?;
         if preview.stopped_code == Some(Fault::OlderExport.number()) {
@@ -64,9 +64,9 @@ impl Work {
         let (total, since) = (counts.iter().map(|(_, count)| count).sum(), Instant::now());
         let on_progress = |progress: Progress| {
             let before: u64 = counts.iter().filter(|(phase, _)| *phase < progress.phase).map(|(_, count)| count).sum();
-            on_advance(step, Advance::Rows { done: (before + progress.done).min(total), total, since });
+            on_advance(step, ImportProgress::Rows { done: (before + progress.done).min(total), total, since });
         };
-        on_advance(step, Advance::Rows { done: 0, total, since });
+        on_advance(step, ImportProgress::Rows { done: 0, total, since });
         Ok(Importer::new(&self.cluster).with(options).run_export(Arc::clone(export), &on_progress).await?)
     }
 }
@@ -77,7 +77,7 @@ pub(super) async fn remembered(cluster: &Cluster, choices: &Choices) -> Result<C
 }
 
 pub(super) fn write_refused(
-    file: &Received,
+    file: &UploadedFile,
     (choices, earlier): (&Choices, Corrections),
     part: u32,
     rows: &[(u32, String)],
@@ -96,7 +96,7 @@ fn is_same(one: &ImportReport, other: &ImportReport) -> bool {
     tallies(one) == tallies(other) && one.duplicate_count == other.duplicate_count
 }
 
-fn open(file: &Received, choices: &Choices, earlier: Corrections) -> Result<Export, Problem> {
+fn open(file: &UploadedFile, choices: &Choices, earlier: Corrections) -> Result<Export, Problem> {
     Export::of_upload(&file.name, in_memory(file).map_err(unreadable)?, choices.reading(earlier)).map_err(|_| {
         let what = "O arquivo tem partes demais, ou não pôde ser aberto.";
         Problem::new(StatusCode::OK, what, "Nada foi importado. Divida-o, ou peça à TI que o importe.")
@@ -104,7 +104,7 @@ fn open(file: &Received, choices: &Choices, earlier: Corrections) -> Result<Expo
 }
 
 /// Copies the upload to an in-memory file. The readers need a plaintext file, and the disk must hold only the encrypted spool.
-fn in_memory(file: &Received) -> io::Result<File> {
+fn in_memory(file: &UploadedFile) -> io::Result<File> {
     let mut plain = File::from(memfd_create("import", MemfdFlags::CLOEXEC)?);
     let bytes = file.source.bytes();
     for offset in (0..bytes).step_by(COPIED_BYTES as usize) {

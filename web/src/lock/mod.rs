@@ -12,7 +12,7 @@ use crate::guard::{self, Attempts};
 use crate::help;
 use crate::options::Options;
 use crate::pages::asset;
-use crate::sight::Sight;
+use crate::sight::ClusterView;
 use crate::standing::Standing;
 use axum::Router;
 use axum::extract::Request;
@@ -99,7 +99,7 @@ impl Lock {
     }
 
     /// Installs the routers of the unlocked web app. They answer all requests once this function returns.
-    pub(crate) async fn hand_over(&self, mut sight: watch::Receiver<Sight>, plain: Router, secure: Router) {
+    pub(crate) async fn hand_over(&self, mut sight: watch::Receiver<ClusterView>, plain: Router, secure: Router) {
         if self.phase() != Phase::Open {
             drop(timeout(NODE_START_MAX, sight.wait_for(|sight| sight.standing != Standing::Down)).await);
         }

@@ -3,7 +3,7 @@
 use crate::fields::Fields;
 use crate::problem::Problem;
 use crate::receipts::Receipt;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use jiff::civil::Date;
 use plantao_client::{Error, Id};
@@ -57,7 +57,7 @@ impl View {
     }
 
     /// Stores the receipt, and returns the URL at which this view shows it.
-    pub(super) fn confirm(self, visit: &Visit, receipt: Receipt) -> Result<String, Problem> {
+    pub(super) fn confirm(self, visit: &StaffRequest, receipt: Receipt) -> Result<String, Problem> {
         Ok(format!("{}&feito={}", self.href(), keep_receipt(visit, receipt)?))
     }
 
@@ -104,7 +104,7 @@ impl View {
 }
 
 /// Stores the receipt, and returns the value of the field `feito` that shows it.
-pub(super) fn keep_receipt(visit: &Visit, receipt: Receipt) -> Result<Id, Problem> {
+pub(super) fn keep_receipt(visit: &StaffRequest, receipt: Receipt) -> Result<Id, Problem> {
     let id = Id::random().map_err(Error::Randomness)?;
     let receipt = Receipt { is_provisional: visit.is_change_provisional(), ..receipt };
     visit.call.app.receipts.add(id, visit.person.id.clone(), receipt);
@@ -112,7 +112,7 @@ pub(super) fn keep_receipt(visit: &Visit, receipt: Receipt) -> Result<Id, Proble
 }
 
 /// Returns the receipt that the field `feito` names, unless expired. A provisional change's receipt expires on delivery.
-pub(super) fn receipt(visit: &Visit) -> Option<Arc<Receipt>> {
+pub(super) fn receipt(visit: &StaffRequest) -> Option<Arc<Receipt>> {
     let receipt = visit.call.app.receipts.get(visit.call.fields.get("feito").parse().ok()?, &visit.person.id);
     receipt.filter(|receipt| !(receipt.is_provisional && visit.call.sight.is_settled()))
 }

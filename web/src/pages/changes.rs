@@ -11,7 +11,7 @@ use super::{patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
@@ -29,7 +29,7 @@ const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
 #[derive(Template)]
 #[template(path = "changes.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     list: Option<List>,
 }
@@ -52,7 +52,7 @@ struct Row {
     is_provisional: bool,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     visit.call.fields.suggest("dia", visit.zone.today());
     visit.call.fields.suggest("hora", "00:00");
     let mut list = None;
@@ -64,7 +64,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, list })
 }
 
-async fn read(visit: &Visit) -> Result<List, Problem> {
+async fn read(visit: &StaffRequest) -> Result<List, Problem> {
     let since_ms = visit.zone.typed(&visit.call.fields, "dia", "hora")?;
     if since_ms > when::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
@@ -109,7 +109,10 @@ async fn read(visit: &Visit) -> Result<List, Problem> {
 }
 
 /// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
-pub(super) async fn histories_of(visit: &Visit, changes: &[v1::Change]) -> Result<BTreeMap<Bytes, History>, Problem> {
+pub(super) async fn histories_of(
+    visit: &StaffRequest,
+    changes: &[v1::Change],
+) -> Result<BTreeMap<Bytes, History>, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
     let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());
     for some in ids.chunks(READS_AT_ONCE) {
@@ -141,7 +144,7 @@ fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&
     Row { href, deed: deed.to_owned(), details: Vec::from_iter(details), is_provisional, ..Row::default() }
 }
 
-fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &Visit, directory: &Directory) -> Row {
+fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &StaffRequest, directory: &Directory) -> Row {
     let Some(found) = found else {
         return Row { deed: "Agendamento transferido para outra unidade".to_owned(), ..Row::default() };
     };
@@ -167,7 +170,7 @@ fn of_blocks(name: &str) -> Row {
 }
 
 /// The list holds no clinical text, because it is printed and lies on a desk.
-fn of_chart(last: &v1::Change, visit: &Visit) -> Row {
+fn of_chart(last: &v1::Change, visit: &StaffRequest) -> Row {
     let action = if last.action == "commit" { "criou".to_owned() } else { words::told(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
     let href = if visit.is_clinician() { chart } else { String::new() };

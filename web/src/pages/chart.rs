@@ -7,7 +7,7 @@ use super::chart_top::{PINNED, Top};
 use super::finish::finish;
 use super::held::Held;
 use super::notes::{self, Note};
-use super::other_data::InChart;
+use super::other_data::ImportedColumns;
 use super::patient_header::{Header, Tab};
 use super::patient_visits::{Visits, Wanted};
 use super::patients::{self, Found};
@@ -17,7 +17,7 @@ use super::separation;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
@@ -50,7 +50,7 @@ struct Chart<'a> {
     /// The record id to use if the person records "no known allergy".
     new_denial: String,
     held: Held,
-    other_data: InChart,
+    other_data: ImportedColumns,
     entries: Vec<Entry>,
     older: String,
     cards: Cards<'a>,
@@ -60,11 +60,11 @@ struct Chart<'a> {
 #[derive(Template)]
 #[template(path = "emergency.html")]
 struct Closed<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     patient: &'a Found,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     // This alternative URL for the photographs must keep working, because `expected.pages` of the released sets lists it.
     if visit.call.fields.get("ver") == "imagens" {
         return super::photos::show(visit).await;
@@ -77,7 +77,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     }
 }
 
-async fn open(visit: &Visit) -> Answer {
+async fn open(visit: &StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let patient = patients::get(visit, fields.id("paciente")?).await?;
     let request = v1::OpenChartRequest {
@@ -97,7 +97,7 @@ async fn open(visit: &Visit) -> Answer {
     let (visits, cards) =
         tokio::join!(Box::pin(Visits::of(visit, &places, id, VISITS)), Box::pin(Cards::of(visit, &patient)));
     let mut visits = visits?;
-    let other_data = Box::pin(InChart::of(visit, &patient, &visits)).await?;
+    let other_data = Box::pin(ImportedColumns::of(visit, &patient, &visits)).await?;
     let today = visits.take_today(visit).await;
 
     let held = Held::of(visit, &places, &patient.id, &mut chart);
@@ -123,7 +123,7 @@ async fn open(visit: &Visit) -> Answer {
 }
 
 /// Saves a note or a denial of allergies from an open chart, or the reason for emergency access from a closed chart.
-pub(super) async fn save(mut visit: Visit) -> Answer {
+pub(super) async fn save(mut visit: StaffRequest) -> Answer {
     let is_note = visit.call.fields.all("texto").next().is_some() || visit.call.fields.has("nega");
     let changed = if is_note { visit.change(write(&visit)).await } else { visit.change(declare(&visit)).await };
     match changed {
@@ -138,7 +138,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     Box::pin(separation::check_form(visit)).await?;
     Box::pin(separation::check_warning_seen(visit)).await?;
     let fields = &visit.call.fields;
@@ -160,7 +160,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
 
 /// Builds a new record. The callback `document` receives the patient's id and the record's time.
 fn new_record(
-    visit: &Visit,
+    visit: &StaffRequest,
     record_id: Bytes,
     note: Note,
     document: impl Fn(&str, &str) -> Vec<u8>,
@@ -178,7 +178,7 @@ fn new_record(
     })
 }
 
-async fn add_denial(visit: &Visit) -> Result<(), Problem> {
+async fn add_denial(visit: &StaffRequest) -> Result<(), Problem> {
     match visit
         .cluster
         .add_record(new_record(visit, visit.call.fields.id("nega")?, Note::Allergy, notes::denial)?)
@@ -191,7 +191,7 @@ async fn add_denial(visit: &Visit) -> Result<(), Problem> {
     Ok(())
 }
 
-async fn add_note(visit: &Visit) -> Result<(), Problem> {
+async fn add_note(visit: &StaffRequest) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
     let (note, text) = (Note::chosen(fields.get("tipo")), record::typed_text(fields)?);
@@ -213,7 +213,7 @@ async fn add_note(visit: &Visit) -> Result<(), Problem> {
 }
 
 /// Returns the note's time: the current time, or the earlier time typed for a note that is copied in from paper.
-fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
+fn authored_ms(visit: &StaffRequest) -> Result<i64, Problem> {
     let (fields, now) = (&visit.call.fields, when::now_ms());
     if !fields.has("data") && !fields.has("horario") {
         // The service worker may send a note to two units. Using the time of the click makes both store an identical record.
@@ -234,7 +234,7 @@ fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
     Ok(typed)
 }
 
-async fn declare(visit: &Visit) -> Result<String, Problem> {
+async fn declare(visit: &StaffRequest) -> Result<String, Problem> {
     let patient: Id = visit.call.fields.parsed("paciente")?;
     visit
         .cluster

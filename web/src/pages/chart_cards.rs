@@ -2,7 +2,7 @@
 
 use super::{consents, photos, words};
 use crate::fields::id_text;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
@@ -25,7 +25,7 @@ const PURPOSES: [(Purpose, &str); 3] = [
 #[derive(Template)]
 #[template(path = "chart_cards.html")]
 pub(super) struct Cards<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     patient: String,
     duplicates: String,
     photographs: Option<Newest>,
@@ -40,7 +40,7 @@ struct Newest {
 }
 
 impl<'a> Cards<'a> {
-    pub(super) async fn of(visit: &'a Visit, found: &super::patients::Found) -> Self {
+    pub(super) async fn of(visit: &'a StaffRequest, found: &super::patients::Found) -> Self {
         let (patient, duplicates) = (&found.stored.id, found.duplicates());
         let consents =
             v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };
@@ -96,7 +96,7 @@ impl<'a> Cards<'a> {
     }
 }
 
-async fn newest(visit: &Visit, of: Of) -> Option<Newest> {
+async fn newest(visit: &StaffRequest, of: Of) -> Option<Newest> {
     let page = Some(v1::Page { size: ASKED, token: Bytes::new() });
     let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), newest_first: true, page, withdrawn: false };
     let list = visit.cluster.list_files(request).await.ok()?;

@@ -1,11 +1,11 @@
 //! The top of a chart: the allergy status, warnings that the chart may be incomplete, and the medicines in one line.
 
 use super::held::Held;
-use super::other_data::{InChart, is_mark};
+use super::other_data::{ImportedColumns, is_mark};
 use super::record::Entry;
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use data_encoding::HEXLOWER;
 use plantao_client::clinical::Allergy;
 use plantao_client::images::sha256_of;
@@ -56,10 +56,10 @@ pub(super) struct Duplicate {
 
 impl Top {
     pub(super) fn of(
-        visit: &Visit,
+        visit: &StaffRequest,
         chart: &v1::OpenChartResponse,
         pinned: Vec<Entry>,
-        (held, kept): (&Held, &InChart),
+        (held, kept): (&Held, &ImportedColumns),
     ) -> Self {
         // These kinds of gap get their own sentences, with links.
         let has_own_line =
@@ -114,7 +114,7 @@ impl Top {
     }
 
     /// Adds possible allergies and medicines that appear only in held records or imported columns.
-    fn add_possible(&mut self, held: &Held, kept: &InChart) {
+    fn add_possible(&mut self, held: &Held, kept: &ImportedColumns) {
         let summaries = held.items.iter().filter_map(|item| item.summary.as_ref());
         let allergies = summaries.filter(|summary| summary.allergy == Some(Allergy::Present));
         self.possible_allergies.extend(allergies.map(|summary| (summary.title.clone(), "retidos")));
@@ -147,7 +147,7 @@ fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap])
 }
 
 /// Returns the digest for an open chart's heartbeat. This opens no record, but listing the records is an audited read.
-pub(super) async fn current_digest(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn current_digest(visit: &StaffRequest) -> Result<String, Problem> {
     let patient_id = visit.call.fields.id("prontuario")?;
     let mut all = v1::ListRecordsResponse::default();
     loop {

@@ -7,8 +7,8 @@ use super::patients;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::upload::{self, Files, Received, Upload};
-use crate::visit::Visit;
+use crate::upload::{self, Files, Upload, UploadedFile};
+use crate::visit::StaffRequest;
 use crate::when::{add_days, now_ms};
 use askama::Template;
 use axum::body::Bytes;
@@ -57,7 +57,7 @@ struct Row {
 #[derive(Template)]
 #[template(path = "consents.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     header: String,
     address: String,
@@ -126,7 +126,7 @@ impl Row {
         covers_images(&self.consent)
     }
 
-    fn of(visit: &Visit, consent: v1::Consent, documents: &[v1::File]) -> Self {
+    fn of(visit: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
         let mut period = format!("Desde {}", files::day(visit, consent.valid_from_ms));
         if consent.valid_until_ms != 0 {
             period += &format!(" até {}", files::day(visit, consent.valid_until_ms - 1));
@@ -161,7 +161,7 @@ impl Row {
 }
 
 async fn list(
-    visit: &Visit,
+    visit: &StaffRequest,
     patient_id: Bytes,
     read: v1::ReadOptions,
     to_revoke: bool,
@@ -173,7 +173,7 @@ async fn list(
 }
 
 /// The consent that covers a new photograph, if there is one.
-pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
+pub(super) async fn for_images(visit: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     let find = async |read| {
         let all = list(visit, patient_id.clone(), read, false).await?;
         Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
@@ -196,13 +196,13 @@ pub(super) fn id_of_form(fields: &Fields, revoked: usize) -> Result<Id, Problem>
     Ok(id_for_label(LabelKind::Consent, &format!("{} {revoked}", fields.parsed::<Id>("novo")?)))
 }
 
-pub(super) async fn revoked_count(visit: &Visit) -> Result<usize, Problem> {
+pub(super) async fn revoked_count(visit: &StaffRequest) -> Result<usize, Problem> {
     let read = if visit.can_write() { FRESHEST } else { LOCAL };
     Ok(list(visit, visit.call.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
 }
 
 /// Adds to a form's error that its consent was saved nevertheless, if it was.
-pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Problem) -> Problem {
+pub(super) async fn with_what_was_saved(visit: &StaffRequest, consent: Id, problem: Problem) -> Problem {
     visit.catch_up().await;
     let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
     let Ok(Some(stored)) = visit.cluster.get_consent(request).await.map(|found| found.consent) else { return problem };
@@ -218,7 +218,7 @@ pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Pro
 
 /// Registers a consent that was signed on paper.
 pub(super) async fn grant(
-    visit: &Visit,
+    visit: &StaffRequest,
     id: Id,
     purposes: BTreeSet<Purpose>,
     signed: Date,
@@ -241,7 +241,12 @@ pub(super) async fn grant(
 }
 
 /// Stores scans or photographs of a signed consent form.
-pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received], date_ms: i64) -> Result<(), Problem> {
+pub(super) async fn attach(
+    visit: &StaffRequest,
+    consent: Id,
+    terms: &[&UploadedFile],
+    date_ms: i64,
+) -> Result<(), Problem> {
     for term in terms {
         let document = NewDocument {
             id: term.id(visit, &format!("{KIND_OF_TERM} {consent}")).await?,
@@ -258,12 +263,12 @@ pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received], date
     Ok(())
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     files::suggest_upload(&mut visit)?;
     files::or_closed_chart(&visit, page(&visit).await)
 }
 
-async fn page(visit: &Visit) -> Answer {
+async fn page(visit: &StaffRequest) -> Answer {
     let (fields, patient_id) = (&visit.call.fields, visit.call.fields.id("paciente")?);
     let whole = match visit.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
         true => Box::pin(with_documents(visit, &patient_id)).await,
@@ -285,7 +290,10 @@ async fn page(visit: &Visit) -> Answer {
     visit.page("Pacientes", &page)
 }
 
-async fn with_documents(visit: &Visit, patient_id: &Bytes) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
+async fn with_documents(
+    visit: &StaffRequest,
+    patient_id: &Bytes,
+) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
     let mut consents = list(visit, patient_id.clone(), LOCAL, false).await?;
     for consent in &mut consents {
         match document(visit, consent.id.clone()).await {
@@ -299,12 +307,12 @@ async fn with_documents(visit: &Visit, patient_id: &Bytes) -> Result<(Vec<v1::Co
     Ok((consents, visit.cluster.files(request).try_collect().await?))
 }
 
-async fn document(visit: &Visit, consent_id: Bytes) -> Result<Bytes, Problem> {
+async fn document(visit: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Problem> {
     let found = visit.cluster.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
     Ok(found.consent.unwrap_or_default().document)
 }
 
-pub(super) async fn inline_term(visit: Visit) -> Answer {
+pub(super) async fn inline_term(visit: StaffRequest) -> Answer {
     super::record::download(&visit, &document(&visit, visit.call.fields.id("id")?).await?)
 }
 
@@ -326,7 +334,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     }
 }
 
-async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+async fn store(visit: &StaffRequest, sent: &Files) -> Result<String, Problem> {
     Box::pin(super::separation::check_form(visit)).await?;
     let fields = &visit.call.fields;
     let (is_new, terms) = (!fields.has("id"), sent.of("arquivo"));
@@ -348,7 +356,7 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     }
 }
 
-async fn take(visit: &Visit, id: Id) -> Result<Id, Problem> {
+async fn take(visit: &StaffRequest, id: Id) -> Result<Id, Problem> {
     let fields = &visit.call.fields;
     let (purposes, signed) = (ticked(fields), visit.zone.day(files::typed_date(visit)?));
     let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
@@ -361,7 +369,7 @@ async fn take(visit: &Visit, id: Id) -> Result<Id, Problem> {
     grant(visit, id, purposes, signed, last_day).await
 }
 
-pub(super) async fn revoke(visit: Visit) -> Answer {
+pub(super) async fn revoke(visit: StaffRequest) -> Answer {
     let revoking = async {
         let fields = &visit.call.fields;
         let request = v1::RevokeConsentRequest {

@@ -3,7 +3,7 @@
 use super::{patients, registration};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::clinical::{self, UNKNOWN_DAY};
@@ -11,7 +11,7 @@ use plantao_client::patients::death;
 use plantao_proto::public::v1;
 use serde_json::Value;
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match visit.change(write(&visit)).await {
         Err(problem) => registration::form(visit.with(problem)).await,
         done => done,
@@ -19,7 +19,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// Refuses a booking of a patient who has died, until the form confirms it.
-pub(super) async fn check_booking(visit: &Visit) -> Result<(), Problem> {
+pub(super) async fn check_booking(visit: &StaffRequest) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     match patients::get(visit, fields.id("paciente")?).await.ok().and_then(|patient| patient.death()) {
         Some(death) if !fields.has("apesar_do_obito") => {
@@ -30,7 +30,7 @@ pub(super) async fn check_booking(visit: &Visit) -> Result<(), Problem> {
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let patient = patients::get(visit, visit.call.fields.id("id")?).await?;
     if visit.call.fields.get("obito") == "registrar" {
         amend(visit, &patient, v1::Demographics { death: Some(typed_day(visit, &patient.who)?), ..patient.own() })
@@ -46,7 +46,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("/paciente?id={}&salvo=1", patient.id))
 }
 
-fn typed_day(visit: &Visit, who: &v1::Demographics) -> Result<String, Problem> {
+fn typed_day(visit: &StaffRequest, who: &v1::Demographics) -> Result<String, Problem> {
     if !visit.call.fields.has("dia_do_obito") {
         return Ok(UNKNOWN_DAY.to_owned());
     }
@@ -65,7 +65,7 @@ fn alive(mut who: v1::Demographics) -> v1::Demographics {
     v1::Demographics { death: Some(String::new()), ..who }
 }
 
-async fn amend(visit: &Visit, patient: &patients::Found, who: v1::Demographics) -> Result<(), Problem> {
+async fn amend(visit: &StaffRequest, patient: &patients::Found, who: v1::Demographics) -> Result<(), Problem> {
     let (patient_id, seen_version) = (patient.stored.id.clone(), patient.stored.version);
     let request = v1::AmendPatientRequest { header: None, patient_id, seen_version, demographics: Some(who) };
     visit.note(visit.cluster.amend_patient(request).await?);

@@ -1,7 +1,7 @@
 //! The professionals and rooms of the request's unit.
 
 use crate::fields::id_text;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use futures_util::TryStreamExt as _;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -31,7 +31,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    pub(super) async fn of(visit: &Visit) -> Result<Self, Error> {
+    pub(super) async fn of(visit: &StaffRequest) -> Result<Self, Error> {
         let (read, unit_id) = (Some(LOCAL), visit.unit.id.clone());
         let professionals =
             visit.cluster.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
@@ -52,7 +52,7 @@ impl Directory {
     }
 
     /// Adds the professionals of other units, and the retired professionals and rooms, that have one of these slots.
-    pub(super) async fn add_guests(&mut self, visit: &Visit, slots: &[&v1::Slot]) -> Result<(), Error> {
+    pub(super) async fn add_guests(&mut self, visit: &StaffRequest, slots: &[&v1::Slot]) -> Result<(), Error> {
         let is_booked = |one: &mut Entry| {
             slots.iter().any(|slot| [&slot.practitioner_id, &slot.room_id].contains(&&one.resource.id))
         };

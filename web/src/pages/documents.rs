@@ -7,7 +7,7 @@ use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
 use crate::upload::{self, Files, Upload};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;
@@ -24,7 +24,7 @@ const KINDS: [(&str, &str); 4] =
 #[derive(Template)]
 #[template(path = "documents.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     /// The patient header as HTML. Empty for the unit's documents.
     header: String,
@@ -34,7 +34,7 @@ struct Page<'a> {
     list: Option<List>,
 }
 
-fn may_add(visit: &Visit) -> bool {
+fn may_add(visit: &StaffRequest) -> bool {
     match visit.call.fields.has("paciente") {
         true => visit.is_clinician() || visit.has_role(Kind::Reception),
         false => visit.has_role(Kind::Manager),
@@ -53,12 +53,12 @@ impl Page<'_> {
     }
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     files::suggest_upload(&mut visit)?;
     files::or_closed_chart(&visit, page(&visit).await)
 }
 
-async fn page(visit: &Visit) -> Answer {
+async fn page(visit: &StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let (title, header, duplicates, address, of) = if fields.has("paciente") {
         let patient = patients::get(visit, fields.id("paciente")?).await?;
@@ -89,7 +89,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     }
 }
 
-async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+async fn store(visit: &StaffRequest, sent: &Files) -> Result<String, Problem> {
     Box::pin(super::separation::check_form(visit)).await?;
     let (fields, papers) = (&visit.call.fields, sent.of("arquivo"));
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;

@@ -5,7 +5,7 @@ use super::patient_list::PatientList;
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_client::identity::Kind;
@@ -15,7 +15,7 @@ use plantao_proto::public::v1;
 #[derive(Template)]
 #[template(path = "duplicates.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     /// The patient's id. Empty when the page lists the whole cluster.
     patient: String,
     /// The pairs, each with whether somebody has declared it to be two people.
@@ -24,11 +24,15 @@ struct Page<'a> {
     next: Option<usize>,
 }
 
-pub(super) async fn list(visit: &Visit, patient_id: Bytes, skip: u32) -> Result<v1::ListDuplicatesResponse, Problem> {
+pub(super) async fn list(
+    visit: &StaffRequest,
+    patient_id: Bytes,
+    skip: u32,
+) -> Result<v1::ListDuplicatesResponse, Problem> {
     Ok(visit.cluster.list_duplicates(v1::ListDuplicatesRequest { read: Some(LOCAL), patient_id, skip }).await?)
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let (patient, skip) = (fields.id("paciente").unwrap_or_default(), fields.parsed("depois").unwrap_or(0));
     let found = list(&visit, patient.clone(), skip).await?;
@@ -42,7 +46,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     visit.page("Pacientes", &Page { visit: &visit, patient: id_text(&patient), pairs, next })
 }
 
-pub(super) async fn decide(visit: Visit) -> Answer {
+pub(super) async fn decide(visit: StaffRequest) -> Answer {
     let deciding = async {
         let fields = &visit.call.fields;
         let (patient_id, other_id, undo) = (fields.id("id")?, fields.id("outro")?, fields.get("acao") == "desfazer");

@@ -5,7 +5,7 @@ use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::now_ms;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
@@ -40,7 +40,7 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    pub(super) fn of(visit: &Visit, file: v1::File) -> Self {
+    pub(super) fn of(visit: &StaffRequest, file: v1::File) -> Self {
         let stored = file.stored.unwrap_or_default();
         let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
             (true, _) => true,
@@ -105,7 +105,7 @@ impl Shown {
     }
 }
 
-fn told(visit: &Visit, withdrawal: &v1::FileWithdrawal) -> String {
+fn told(visit: &StaffRequest, withdrawal: &v1::FileWithdrawal) -> String {
     let mut line = format!("Em {}", visit.zone.moment(withdrawal.at_ms));
     if !withdrawal.by_name.is_empty() {
         line += &format!(", por {}", withdrawal.by_name);
@@ -119,23 +119,23 @@ fn told(visit: &Visit, withdrawal: &v1::FileWithdrawal) -> String {
     line
 }
 
-pub(super) fn day(visit: &Visit, ms: i64) -> String {
+pub(super) fn day(visit: &StaffRequest, ms: i64) -> String {
     visit.zone.day(ms).strftime("%d/%m/%Y").to_string()
 }
 
 /// Returns the unit that will own the files that this person adds.
-pub(super) fn own_unit(visit: &Visit) -> Result<Id, Problem> {
+pub(super) fn own_unit(visit: &StaffRequest) -> Result<Id, Problem> {
     Id::from_wire(&visit.unit.id).map_err(|_| Problem::denied())
 }
 
 /// Whether this person may change the files of `unit`. Only the unit that owns a file can change it.
-pub(super) fn may_write_in(visit: &Visit, unit: &[u8]) -> bool {
+pub(super) fn may_write_in(visit: &StaffRequest, unit: &[u8]) -> bool {
     let is_writable = matches!(visit.call.sight.standing_in(unit), Standing::Works | Standing::Provisional);
     is_writable && visit.can_write() && visit.units.iter().any(|own| own.id == unit)
 }
 
 /// Returns a client that acts for this person in the file's owning unit, which the field `dona` names.
-pub(super) fn cluster_of_keeper(visit: &Visit) -> Result<Cluster, Problem> {
+pub(super) fn cluster_of_keeper(visit: &StaffRequest) -> Result<Cluster, Problem> {
     let keeper = visit.call.fields.id("dona")?;
     let unit = visit.units.iter().find(|unit| unit.id == keeper).ok_or_else(Problem::denied)?;
     Ok(visit.acting_in(unit)?)
@@ -150,7 +150,7 @@ pub(super) struct List {
 }
 
 impl List {
-    pub(super) async fn read(visit: &Visit, of: Of) -> Result<Self, Problem> {
+    pub(super) async fn read(visit: &StaffRequest, of: Of) -> Result<Self, Problem> {
         let fields = &visit.call.fields;
         let token = HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
         let (withdrawn, page) = (fields.has("retirados"), Some(v1::Page { size: PAGE_SIZE, token }));
@@ -166,7 +166,7 @@ impl List {
 }
 
 /// Sends a professional to the chart, which says why it is closed and offers emergency access.
-pub(super) fn or_closed_chart(visit: &Visit, answer: Answer) -> Answer {
+pub(super) fn or_closed_chart(visit: &StaffRequest, answer: Answer) -> Answer {
     match (answer, visit.call.fields.parsed::<Id>("paciente")) {
         (Err(problem), Ok(patient)) if problem.status == StatusCode::FORBIDDEN && visit.is_clinician() => {
             Ok(visit.redirect(&format!("/prontuario?paciente={patient}")).into_response())
@@ -176,7 +176,7 @@ pub(super) fn or_closed_chart(visit: &Visit, answer: Answer) -> Answer {
 }
 
 /// Prefills the fields that let an upload form be submitted twice without storing its files twice.
-pub(super) fn suggest_upload(visit: &mut Visit) -> Result<(), Problem> {
+pub(super) fn suggest_upload(visit: &mut StaffRequest) -> Result<(), Problem> {
     let today = visit.zone.today();
     visit.call.fields.suggest("agora", now_ms());
     visit.call.fields.suggest("data", today);
@@ -184,7 +184,7 @@ pub(super) fn suggest_upload(visit: &mut Visit) -> Result<(), Problem> {
 }
 
 /// The instant that a form's date stands for: when the form was opened, or noon of an earlier day.
-pub(super) fn typed_date(visit: &Visit) -> Result<i64, Problem> {
+pub(super) fn typed_date(visit: &StaffRequest) -> Result<i64, Problem> {
     let (opened_ms, day): (i64, Date) = (visit.call.fields.parsed("agora")?, visit.call.fields.parsed("data")?);
     if day > visit.zone.today() || day.year() < 1900 {
         return Err(Problem::invalid("A data não pode estar no futuro nem antes de 1900."));
@@ -193,7 +193,7 @@ pub(super) fn typed_date(visit: &Visit) -> Result<i64, Problem> {
 }
 
 /// Returns the line that confirms the last change, or an empty string if there was none.
-pub(super) fn confirmation(visit: &Visit) -> String {
+pub(super) fn confirmation(visit: &StaffRequest) -> String {
     let fields = &visit.call.fields;
     let count = fields.parsed::<u8>("quantos").unwrap_or(1);
     if visit.call.follows_provisional_change() {
@@ -233,11 +233,11 @@ fn provisional_line(deed: &str, count: u8) -> String {
 }
 
 /// Withdraws, removes or restores a file, and returns to its list.
-pub(super) async fn change(visit: Visit) -> Answer {
+pub(super) async fn change(visit: StaffRequest) -> Answer {
     visit.change_in_network(apply(&visit)).await
 }
 
-async fn apply(visit: &Visit) -> Result<String, Problem> {
+async fn apply(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (cluster, file_id, action) = (cluster_of_keeper(visit)?, fields.id("id")?, fields.get("acao"));
     let list = match (fields.has("paciente"), fields.get("lista")) {

@@ -4,7 +4,7 @@ use super::agenda_view::View;
 use super::{history, patients, words};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
@@ -13,7 +13,7 @@ use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
 const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
 
 /// Finishes the booking and returns the next URL. Any note is already saved, so no failure here may report the note as refused.
-pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn finish(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let receipt = match (close(visit).await, fields.has("texto")) {
         (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
@@ -34,7 +34,7 @@ pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.
-async fn close(visit: &Visit) -> Result<Receipt, Problem> {
+async fn close(visit: &StaffRequest) -> Result<Receipt, Problem> {
     let (id, patient) = (visit.call.fields.id("concluir")?, visit.call.fields.id("paciente")?);
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();

@@ -4,7 +4,7 @@ use super::places::Places;
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::readable::Summary;
@@ -33,7 +33,7 @@ pub(super) struct Item {
 }
 
 impl Held {
-    pub(super) fn of(visit: &Visit, places: &Places, patient: &str, chart: &mut v1::OpenChartResponse) -> Self {
+    pub(super) fn of(visit: &StaffRequest, places: &Places, patient: &str, chart: &mut v1::OpenChartResponse) -> Self {
         let items: Vec<Item> = std::mem::take(&mut chart.held).into_iter().map(|item| Item::of(places, item)).collect();
         let unlisted = (chart.held_count as usize).saturating_sub(items.len());
         Self { patient: patient.to_owned(), items, unlisted, may_decide: visit.works_fully() }
@@ -71,7 +71,7 @@ impl Item {
     }
 }
 
-pub(super) async fn decide(visit: Visit) -> Answer {
+pub(super) async fn decide(visit: StaffRequest) -> Answer {
     let deciding = async {
         let fields = &visit.call.fields;
         let verdict = match fields.get("decisao") {

@@ -2,7 +2,7 @@
 
 use super::directory::Directory;
 use super::words;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use plantao_client::Error;
 use plantao_proto::provisional::is_provisional;
@@ -30,7 +30,11 @@ pub(super) struct Line {
 
 impl History {
     /// Reads all versions of a booking in one audited read.
-    pub(super) async fn read(visit: &Visit, appointment_id: Bytes, read: v1::ReadOptions) -> Result<Self, Error> {
+    pub(super) async fn read(
+        visit: &StaffRequest,
+        appointment_id: Bytes,
+        read: v1::ReadOptions,
+    ) -> Result<Self, Error> {
         let request = v1::ListAppointmentVersionsRequest { read: Some(read), appointment_id };
         let found = visit.cluster.list_appointment_versions(request).await?;
         let mut versions = found.versions.into_iter();
@@ -62,7 +66,7 @@ impl History {
         recent.map(|(at, version)| (version, deed(version, self.earlier.get(at + 1))))
     }
 
-    pub(super) fn lines(&self, visit: &Visit, directory: &Directory) -> Vec<Line> {
+    pub(super) fn lines(&self, visit: &StaffRequest, directory: &Directory) -> Vec<Line> {
         let now = summary(visit, directory, &self.now);
         let lines = self.versions().enumerate().map(|(at, version)| {
             let summary = summary(visit, directory, version);
@@ -109,7 +113,7 @@ fn deed(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1 · Retorno · Chegou"
-pub(super) fn summary(visit: &Visit, directory: &Directory, version: &v1::AppointmentVersion) -> String {
+pub(super) fn summary(visit: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
     let place = place(visit, directory, &version.slot.clone().unwrap_or_default());
     let state =
         if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state(version.state()).0 };
@@ -118,12 +122,12 @@ pub(super) fn summary(visit: &Visit, directory: &Directory, version: &v1::Appoin
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1"
-pub(super) fn place(visit: &Visit, directory: &Directory, slot: &v1::Slot) -> String {
+pub(super) fn place(visit: &StaffRequest, directory: &Directory, slot: &v1::Slot) -> String {
     joined(&[&time(visit, slot), directory.name(&slot.practitioner_id), directory.name(&slot.room_id)])
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30"
-pub(super) fn time(visit: &Visit, slot: &v1::Slot) -> String {
+pub(super) fn time(visit: &StaffRequest, slot: &v1::Slot) -> String {
     format!("{}, {}", visit.zone.spoken(visit.zone.day(slot.start_ms)), visit.zone.span(slot.start_ms, slot.end_ms))
 }
 

@@ -5,7 +5,7 @@
 
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
@@ -29,7 +29,7 @@ struct Opened {
 }
 
 /// Serves `/imagem` for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a placeholder.
-pub(super) async fn send(visit: Visit) -> Answer {
+pub(super) async fn send(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
     let opened = Opened::of(&visit, variant).await?;
@@ -47,7 +47,7 @@ pub(super) async fn send(visit: Visit) -> Answer {
 }
 
 /// `/arquivo`: any file as a download.
-pub(super) async fn download(visit: Visit) -> Answer {
+pub(super) async fn download(visit: StaffRequest) -> Answer {
     Ok(Opened::of(&visit, ImageVariant::Original).await?.download())
 }
 
@@ -59,7 +59,7 @@ fn harmless_picture(head: &[u8]) -> Option<MediaType> {
 }
 
 impl Opened {
-    async fn of(visit: &Visit, variant: ImageVariant) -> Result<Self, Problem> {
+    async fn of(visit: &StaffRequest, variant: ImageVariant) -> Result<Self, Problem> {
         let request = v1::ReadImageRequest {
             read: Some(LOCAL),
             image_id: visit.call.fields.id("id")?,

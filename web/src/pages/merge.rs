@@ -5,7 +5,7 @@ use super::words;
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::identity::Kind;
@@ -59,7 +59,7 @@ impl Comparison {
     }
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     if !visit.has_role(Kind::Manager) {
         return Err(Problem::denied());
     }
@@ -80,7 +80,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Pacientes", &Search { fields: &visit.call.fields, main, candidates })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     if !visit.call.fields.has("acao") {
         return show(visit).await;
     }
@@ -90,7 +90,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     }
 }
 
-async fn merge(visit: &Visit) -> Result<String, Problem> {
+async fn merge(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let main = patients::registration(visit, fields.id("id")?, 0).await?;
     let (main_id, duplicate_id, undo) = (main.stored.id, fields.id("outro")?, fields.get("acao") == "separar");
@@ -125,7 +125,7 @@ async fn merge(visit: &Visit) -> Result<String, Problem> {
     }
 }
 
-fn why_denied(visit: &Visit) -> String {
+fn why_denied(visit: &StaffRequest) -> String {
     let of_unit = "Cadastros de outra unidade só são juntados pelo gestor de toda a rede.";
     let of_chart = "Quem também atende só junta prontuários que estão abertos para si, ou vazios. \
         Peça a outro gestor ou à TI, ou abra antes o prontuário fechado pelo acesso de emergência.";

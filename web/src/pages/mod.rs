@@ -1,4 +1,4 @@
-//! One module for each page. `GET` shows and `POST` changes; a handler that takes a `Visit` needs a person.
+//! One module for each page. `GET` shows and `POST` changes; a handler that takes a `StaffRequest` needs a person.
 
 mod agenda;
 mod agenda_view;
@@ -110,10 +110,10 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/senha", get_post(password::form, password::save))
         .route("/presenca", get(status::pulse_of_person))
         .route("/convite/{token}", get_post(invitation::form, invitation::accept))
-        .route("/agenda", get_post(agenda::show, routing::to_the_end(agenda::take_back)))
-        .route("/agendamento/cancelar", get_post(booking::cancel::form, routing::to_the_end(booking::cancel::save)))
-        .route("/agendamento", get_post(booking::form, routing::to_the_end(booking::save)))
-        .route("/bloqueio", get_post(blocks::form, routing::to_the_end(blocks::save)))
+        .route("/agenda", get_post(agenda::show, routing::uncancellable(agenda::take_back)))
+        .route("/agendamento/cancelar", get_post(booking::cancel::form, routing::uncancellable(booking::cancel::save)))
+        .route("/agendamento", get_post(booking::form, routing::uncancellable(booking::save)))
+        .route("/bloqueio", get_post(blocks::form, routing::uncancellable(blocks::save)))
         .route("/desfazer", get_post(undo_day::plan, undo_day::apply))
         .route("/mudancas", get(changes::show))
         .route("/pendencias", get(pending::list))

@@ -3,7 +3,7 @@
 use super::directory::Directory;
 use super::{history, patients};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::{StreamExt as _, TryStreamExt as _};
@@ -18,14 +18,19 @@ const BOOKINGS_MAX: usize = 20_000;
 pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário.";
 
 /// Words an error. A conflict names the slot's holder, as far as this person may see it. `during` is the requested time.
-pub(super) async fn explain(visit: &Visit, error: Error, during: Range<i64>) -> Problem {
+pub(super) async fn explain(visit: &StaffRequest, error: Error, during: Range<i64>) -> Problem {
     let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
         return error.into();
     };
     Problem::new(StatusCode::CONFLICT, &conflict(visit, held.kind, held.holder.to_wire(), during).await, OTHER_TIME)
 }
 
-pub(super) async fn conflict(visit: &Visit, kind: v1::ResourceKind, holder_id: Bytes, during: Range<i64>) -> String {
+pub(super) async fn conflict(
+    visit: &StaffRequest,
+    kind: v1::ResourceKind,
+    holder_id: Bytes,
+    during: Range<i64>,
+) -> String {
     let busy = match kind {
         v1::ResourceKind::Room => "A sala está ocupada",
         v1::ResourceKind::Patient => "O paciente já tem agendamento",
@@ -38,7 +43,7 @@ pub(super) async fn conflict(visit: &Visit, kind: v1::ResourceKind, holder_id: B
 }
 
 /// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
-pub(super) async fn holder(visit: &Visit, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
+pub(super) async fn holder(visit: &StaffRequest, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
     if let Some(block) = blocks.iter().find(|block| block.id == appointment_id) {
         let end = match visit.zone.clock(block.end_ms).as_str() {
             "00:00" => format!("o fim de {}", visit.zone.day(block.end_ms - 1).strftime("%d/%m/%Y")),
@@ -58,14 +63,14 @@ pub(super) async fn holder(visit: &Visit, appointment_id: Bytes, blocks: &[v1::B
 }
 
 /// Returns the unit's blocks that overlap `during`.
-pub(super) async fn blocks(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
+pub(super) async fn blocks(visit: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
     let unit_id = visit.unit.id.clone();
     let request = v1::ListBlocksRequest { read: Some(LOCAL), unit_id, from_ms: during.start, to_ms: during.end };
     Ok(visit.cluster.list_blocks(request).await?.blocks)
 }
 
 /// Returns the unit's bookings that overlap `during`, without names. Bookings that have released their slot are included.
-pub(super) async fn all_bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+pub(super) async fn all_bookings(visit: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
         of: Some(v1::list_appointments_request::Of::UnitId(visit.unit.id.clone())),

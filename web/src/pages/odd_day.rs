@@ -1,7 +1,7 @@
 //! A day that is past or far ahead probably has a mistyped year, so a form asks for confirmation of such an *odd* day.
 
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use axum::http::StatusCode;
 use jiff::Span;
@@ -18,7 +18,7 @@ pub(super) struct OddDay {
 }
 
 /// Refuses an odd day, unless the field `confirmado` repeats it.
-pub(super) fn check(visit: &Visit, day: Date) -> Result<(), Problem> {
+pub(super) fn check(visit: &StaffRequest, day: Date) -> Result<(), Problem> {
     if day.year() < YEAR_MIN {
         return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
     }
@@ -31,7 +31,7 @@ pub(super) fn check(visit: &Visit, day: Date) -> Result<(), Problem> {
     ))
 }
 
-pub(super) fn of(visit: &Visit, day: Date) -> Option<OddDay> {
+pub(super) fn of(visit: &StaffRequest, day: Date) -> Option<OddDay> {
     let today = visit.zone.today();
     let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
     (!is_usual && day.year() >= YEAR_MIN).then(|| OddDay {

@@ -5,7 +5,7 @@ use super::patient_visits::Visits;
 use super::patients::{self, Found};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::import::intake::values;
@@ -26,7 +26,7 @@ pub(super) struct Column {
 
 #[derive(Template)]
 #[template(path = "other_data.html")]
-pub(super) struct InChart {
+pub(super) struct ImportedColumns {
     patient: String,
     pub(super) columns: Vec<Column>,
     /// The extra columns of the patient's future bookings, each with the booking's time.
@@ -35,7 +35,7 @@ pub(super) struct InChart {
 }
 
 /// The facts of a registration that reception may read, and whether it has others.
-pub(super) async fn for_the_desk(visit: &Visit, registration: &Found) -> (Vec<Fact>, bool) {
+pub(super) async fn for_the_desk(visit: &StaffRequest, registration: &Found) -> (Vec<Fact>, bool) {
     let all = readable::other_data(&registration.own().document);
     let (count, open) = (all.len(), open_titles(visit, registration, &all).await);
     let shown: Vec<Fact> = all.into_iter().filter(|fact| is_plain(fact) || is_open(fact, &open)).collect();
@@ -43,7 +43,7 @@ pub(super) async fn for_the_desk(visit: &Visit, registration: &Found) -> (Vec<Fa
     (shown, has_others)
 }
 
-impl InChart {
+impl ImportedColumns {
     /// Whether any column may be clinical. No word list finds every allergy, so the chart points to unreviewed columns.
     pub(super) fn may_be_clinical(&self) -> bool {
         !self.of_bookings.is_empty() || self.columns.iter().any(|column| !column.is_open)
@@ -63,7 +63,7 @@ impl InChart {
         Vec::from_iter(texts.map(|Fact { label, value }| format!("{label}: {value}"))).join(" · ")
     }
 
-    pub(super) async fn of(visit: &Visit, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
+    pub(super) async fn of(visit: &StaffRequest, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
         let mut duplicates = Vec::new();
         for id in &patient.stored.duplicate_ids {
             match patients::registration(visit, id.clone(), 0).await {
@@ -98,7 +98,7 @@ fn is_open(fact: &Fact, open: &[String]) -> bool {
 }
 
 /// Returns the titles of the columns that were declared not clinical. Returns none if the node does not answer.
-async fn open_titles(visit: &Visit, registration: &Found, facts: &[Fact]) -> Vec<String> {
+async fn open_titles(visit: &StaffRequest, registration: &Found, facts: &[Fact]) -> Vec<String> {
     if facts.iter().all(is_plain) {
         return Vec::new();
     }
@@ -107,7 +107,7 @@ async fn open_titles(visit: &Visit, registration: &Found, facts: &[Fact]) -> Vec
     visit.cluster.get_source(request).await.map(|source| source.open_titles).unwrap_or_default()
 }
 
-pub(super) async fn decide(visit: Visit) -> Answer {
+pub(super) async fn decide(visit: StaffRequest) -> Answer {
     if !visit.is_clinician() {
         return Err(Problem::denied());
     }

@@ -2,7 +2,7 @@
 
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::words::compose;
@@ -12,22 +12,22 @@ use plantao_proto::public::v1;
 #[derive(Template)]
 #[template(path = "password.html")]
 struct Form<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     is_done: bool,
 }
 
-pub(super) async fn form(visit: Visit) -> Answer {
+pub(super) async fn form(visit: StaffRequest) -> Answer {
     visit.page("Senha", &Form { visit: &visit, is_done: visit.call.fields.has("trocada") })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match visit.change_in_network(write(&visit)).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     visit.call.count_attempt()?;
     let fields = &visit.call.fields;
     if compose(fields.get("senha")) != compose(fields.get("repetida")) {

@@ -3,7 +3,7 @@
 use super::patient_visits::Today;
 use super::patients::Found;
 use super::words;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use jiff::civil::Date;
 use plantao_client::identity::Kind::{self, Clinician, Dpo, Manager, Reception};
@@ -29,14 +29,14 @@ const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
 #[derive(Template)]
 #[template(path = "patient_header.html")]
 pub(super) struct Header<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     patient: &'a Found,
     current: Tab,
     today: Option<&'a Today>,
 }
 
 impl<'a> Header<'a> {
-    pub(super) fn new(visit: &'a Visit, patient: &'a Found, current: Tab) -> Self {
+    pub(super) fn new(visit: &'a StaffRequest, patient: &'a Found, current: Tab) -> Self {
         Self { visit, patient, current, today: None }
     }
 

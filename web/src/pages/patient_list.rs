@@ -2,7 +2,7 @@
 
 use super::patients::{self, Found};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use futures_util::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ pub(super) struct PatientList(BTreeMap<Bytes, Found>);
 
 impl PatientList {
     /// An empty id stands for no patient.
-    pub(super) async fn read(visit: &Visit, ids: BTreeSet<Bytes>) -> Result<Self, Problem> {
+    pub(super) async fn read(visit: &StaffRequest, ids: BTreeSet<Bytes>) -> Result<Self, Problem> {
         let ids: Vec<Bytes> = ids.into_iter().filter(|id| !id.is_empty()).collect();
         let mut found = BTreeMap::new();
         for some in ids.chunks(READS_AT_ONCE) {

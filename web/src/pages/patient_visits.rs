@@ -5,7 +5,7 @@ use super::places::Places;
 use super::{history, pending, words};
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
@@ -40,7 +40,7 @@ pub(super) struct Visits {
     pub(super) only_in: String,
     /// The reason why some bookings may be missing.
     pub(super) gaps: Option<String>,
-    pub(super) undecided: Vec<pending::Undecided>,
+    pub(super) undecided: Vec<pending::PendingBooking>,
     /// The URL of the page that cancels several bookings.
     pub(super) cancelling: Option<String>,
 }
@@ -73,7 +73,12 @@ pub(super) struct Row {
 }
 
 impl Visits {
-    pub(super) async fn of(visit: &Visit, places: &Places, patient: &Bytes, wanted: Wanted) -> Result<Self, Problem> {
+    pub(super) async fn of(
+        visit: &StaffRequest,
+        places: &Places,
+        patient: &Bytes,
+        wanted: Wanted,
+    ) -> Result<Self, Problem> {
         let lists =
             try_join_all(visit.units.iter().map(|unit| in_unit(visit, unit, patient)).collect::<Vec<_>>()).await?;
         let mut all: Vec<v1::Appointment> = lists.into_iter().flatten().collect();
@@ -108,7 +113,7 @@ impl Visits {
     }
 
     /// Removes and returns today's booking in this unit from `coming`. Of several, prefers the booking that the URL names.
-    pub(super) async fn take_today(&mut self, visit: &Visit) -> Option<Today> {
+    pub(super) async fn take_today(&mut self, visit: &StaffRequest) -> Option<Today> {
         let is_today =
             |row: &Row| row.slot.unit_id == visit.unit.id && visit.zone.day(row.slot.start_ms) == visit.zone.today();
         let is_named = |row: &Row| id_text(&row.booking.id) == visit.call.fields.get("agendamento");
@@ -141,7 +146,7 @@ impl Row {
     }
 
     async fn of(
-        visit: &Visit,
+        visit: &StaffRequest,
         places: &Places,
         professionals: &[v1::Practitioner],
         booking: &v1::Appointment,
@@ -174,7 +179,11 @@ impl Row {
 }
 
 /// The services for which the patient came on these days, in the person's units. Each is an audited read.
-pub(super) async fn services_on(visit: &Visit, patient: &Bytes, days: &[Date]) -> Result<Vec<(Date, String)>, Error> {
+pub(super) async fn services_on(
+    visit: &StaffRequest,
+    patient: &Bytes,
+    days: &[Date],
+) -> Result<Vec<(Date, String)>, Error> {
     let mut reads = Vec::new();
     for unit in &visit.units {
         for booking in in_unit(visit, unit, patient).await? {
@@ -193,7 +202,7 @@ pub(super) async fn services_on(visit: &Visit, patient: &Bytes, days: &[Date]) -
 }
 
 pub(super) async fn in_unit(
-    visit: &Visit,
+    visit: &StaffRequest,
     unit: &v1::SessionUnit,
     patient: &Bytes,
 ) -> Result<Vec<v1::Appointment>, Error> {
@@ -214,7 +223,7 @@ async fn with_content(cluster: &Cluster, booking: &v1::Appointment) -> Result<v1
 }
 
 /// Returns the waiting time, such as "há 6 min". The text is optional, so a failure leaves it empty.
-async fn waiting(visit: &Visit, booking: &v1::Appointment) -> String {
+async fn waiting(visit: &StaffRequest, booking: &v1::Appointment) -> String {
     let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
     let mut versions = visit.cluster.list_appointment_versions(request).await.unwrap_or_default().versions;
     versions.sort_by_key(|version| std::cmp::Reverse(version.version));

@@ -5,7 +5,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::unit_links;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::response::{Html, IntoResponse as _};
@@ -37,7 +37,7 @@ pub(super) struct Matches {
 #[derive(Template)]
 #[template(path = "patients.html")]
 struct Search<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     answers: Answers<'a>,
 }
@@ -58,7 +58,7 @@ impl Search<'_> {
     }
 }
 
-pub(super) async fn search(mut visit: Visit) -> Answer {
+pub(super) async fn search(mut visit: StaffRequest) -> Answer {
     if !visit.offers("/pacientes") {
         return Err(Problem::denied());
     }
@@ -70,7 +70,7 @@ pub(super) async fn search(mut visit: Visit) -> Answer {
 }
 
 /// Renders only the list of matches, for `search.js`.
-async fn suggest(visit: &Visit) -> Answer {
+async fn suggest(visit: &StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let list = match find(visit, By::Typing(fields.get("busca").into())).await {
         // A partly typed date is not reported as an error.
@@ -81,7 +81,7 @@ async fn suggest(visit: &Visit) -> Answer {
 }
 
 /// Searches for the field `busca`. A text that is too short becomes the page's problem.
-pub(super) async fn find_typed(visit: &mut Visit) -> Result<Matches, Problem> {
+pub(super) async fn find_typed(visit: &mut StaffRequest) -> Result<Matches, Problem> {
     if !visit.call.fields.has("busca") {
         return Ok(Matches::default());
     }
@@ -95,14 +95,14 @@ pub(super) async fn find_typed(visit: &mut Visit) -> Result<Matches, Problem> {
     }
 }
 
-pub(super) async fn find(visit: &Visit, by: By) -> Result<Matches, Error> {
+pub(super) async fn find(visit: &StaffRequest, by: By) -> Result<Matches, Error> {
     let answer = visit.cluster.find_patients(v1::FindPatientsRequest { read: Some(LOCAL), by: Some(by) }).await?;
     let found = answer.patients.into_iter().map(Found::from).collect();
     Ok(Matches { found, has_more: answer.more, is_approximate: answer.approximate })
 }
 
 /// Reads a patient. The id of a merged registration resolves to the main registration.
-pub(super) async fn get(visit: &Visit, id: Bytes) -> Result<Found, Problem> {
+pub(super) async fn get(visit: &StaffRequest, id: Bytes) -> Result<Found, Problem> {
     let patient = registration(visit, id, 0).await?;
     if patient.stored.merged_into_id.is_empty() {
         return Ok(patient);
@@ -111,7 +111,7 @@ pub(super) async fn get(visit: &Visit, id: Bytes) -> Result<Found, Problem> {
 }
 
 /// Reads exactly this registration, even if it was merged into another. Version 0 is the current version.
-pub(super) async fn registration(visit: &Visit, patient_id: Bytes, version: u32) -> Result<Found, Problem> {
+pub(super) async fn registration(visit: &StaffRequest, patient_id: Bytes, version: u32) -> Result<Found, Problem> {
     let answer = visit.cluster.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id, version }).await?;
     answer.patient.map(Found::from).ok_or_else(Problem::not_found)
 }

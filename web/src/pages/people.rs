@@ -8,7 +8,7 @@ use super::patients;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -27,7 +27,7 @@ const EMERGENCIES_MAX: usize = 20;
 #[derive(Template)]
 #[template(path = "people.html")]
 struct People<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     people: Vec<v1::Person>,
     ended: Vec<v1::Person>,
@@ -52,7 +52,7 @@ struct Link<'a> {
     column_problem: Option<Problem>,
 }
 
-pub(super) async fn list(visit: Visit) -> Answer {
+pub(super) async fn list(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let (ended, people): (Vec<_>, Vec<_>) =
         everybody(&visit).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
@@ -82,7 +82,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
     visit.page("Pessoas", &page)
 }
 
-pub(super) async fn change(visit: Visit) -> Answer {
+pub(super) async fn change(visit: StaffRequest) -> Answer {
     let answer = match visit.call.fields.get("acao") {
         "convidar" => invite(&visit).await,
         "redefinir" => reset(&visit).await,
@@ -96,26 +96,26 @@ pub(super) async fn change(visit: Visit) -> Answer {
     }
 }
 
-async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
+async fn everybody(visit: &StaffRequest) -> Result<Vec<v1::Person>, Error> {
     Ok(visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
 }
 
 /// Returns the people whose authenticator predates the last key rotation. Errors are ignored: the page is useful without them.
-async fn exposed(visit: &Visit) -> Vec<Bytes> {
+async fn exposed(visit: &StaffRequest) -> Vec<Bytes> {
     let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await;
     privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids
 }
 
-fn manages(visit: &Visit) -> bool {
+fn manages(visit: &StaffRequest) -> bool {
     visit.has_any_role(&[Kind::Manager, Kind::Operator]) && visit.works_fully()
 }
 
 /// Whether this person can end somebody's access. A dismissal must not wait for the internet link.
-fn ends_access(visit: &Visit) -> bool {
+fn ends_access(visit: &StaffRequest) -> bool {
     manages(visit) || (visit.has_role(Kind::Manager) && visit.can_write())
 }
 
-async fn invite(visit: &Visit) -> Answer {
+async fn invite(visit: &StaffRequest) -> Answer {
     visit.check_network()?;
     let fields = &visit.call.fields;
     let (login, name) = (fields.get("usuario").to_lowercase(), fields.get("nome").to_owned());
@@ -144,13 +144,13 @@ async fn invite(visit: &Visit) -> Answer {
     visit.page("Pessoas", &Link { column_problem, ..Link::new(visit, &invited.person, &invited.token) })
 }
 
-async fn reset(visit: &Visit) -> Answer {
+async fn reset(visit: &StaffRequest) -> Answer {
     visit.check_network()?;
     let Invited { person, token } = visit.cluster.reset(visit.call.fields.parsed("id")?).await?;
     visit.page("Pessoas", &Link::new(visit, &person, &token))
 }
 
-async fn manage(visit: &Visit, person_id: Bytes, change: PersonChange) -> Result<Written, Error> {
+async fn manage(visit: &StaffRequest, person_id: Bytes, change: PersonChange) -> Result<Written, Error> {
     visit
         .cluster
         .manage_person(v1::ManagePersonRequest { person_id, change: change.into(), ..Default::default() })
@@ -158,7 +158,7 @@ async fn manage(visit: &Visit, person_id: Bytes, change: PersonChange) -> Result
 }
 
 /// Confirms the ticked people after a restore, which also counts as their review.
-async fn readmit(visit: &Visit) -> Result<String, Problem> {
+async fn readmit(visit: &StaffRequest) -> Result<String, Problem> {
     let ticked = Vec::from_iter(visit.call.fields.all("pessoa"));
     if ticked.is_empty() {
         return Err(Problem::invalid("Marque quem ainda trabalha na clínica."));
@@ -171,7 +171,7 @@ async fn readmit(visit: &Visit) -> Result<String, Problem> {
     Ok("/pessoas?salvo=1".to_owned())
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let (fields, id) = (&visit.call.fields, visit.call.fields.id("id")?);
     let manage = |change| manage(visit, id.clone(), change);
     match fields.get("acao") {
@@ -195,7 +195,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
 }
 
 impl<'a> Link<'a> {
-    fn new(visit: &Visit, person: &'a v1::Person, token: &str) -> Self {
+    fn new(visit: &StaffRequest, person: &'a v1::Person, token: &str) -> Self {
         let link = format!("{}/convite/{token}", visit.call.origin_for_others());
         Self { person, link, is_promotion: false, column_problem: None }
     }

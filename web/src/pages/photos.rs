@@ -7,7 +7,7 @@ use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
 use crate::upload::{self, Files, Upload};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use jiff::civil::{Date, Time};
@@ -22,7 +22,7 @@ const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("ex
 #[derive(Template)]
 #[template(path = "photos.html")]
 struct Gallery<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     header: String,
     address: String,
@@ -43,7 +43,7 @@ struct Group<'a> {
 #[derive(Template)]
 #[template(path = "photos_add.html")]
 pub(super) struct Form<'a> {
-    pub(super) visit: &'a Visit,
+    pub(super) visit: &'a StaffRequest,
     pub(super) fields: &'a Fields,
     pub(super) patient: &'a str,
     pub(super) duplicates: String,
@@ -92,12 +92,12 @@ impl Gallery<'_> {
     }
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     files::suggest_upload(&mut visit)?;
     files::or_closed_chart(&visit, page(&visit).await)
 }
 
-async fn page(visit: &Visit) -> Answer {
+async fn page(visit: &StaffRequest) -> Answer {
     let (fields, patient_id) = (&visit.call.fields, visit.call.fields.id("paciente")?);
     if !visit.is_clinician() {
         return Err(Problem::denied());
@@ -127,7 +127,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     }
 }
 
-async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+async fn store(visit: &StaffRequest, sent: &Files) -> Result<String, Problem> {
     Box::pin(super::separation::check_form(visit)).await?;
     let (fields, photos) = (&visit.call.fields, sent.of("arquivo"));
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);

@@ -1,6 +1,6 @@
 //! The names and time zones of all units, for pages that show what happened in other units.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::Zone;
 use axum::body::Bytes;
 use plantao_client::Error;
@@ -17,7 +17,7 @@ pub(super) struct Places {
 }
 
 impl Places {
-    pub(super) async fn of(visit: &Visit) -> Result<Self, Error> {
+    pub(super) async fn of(visit: &StaffRequest) -> Result<Self, Error> {
         let page = Some(v1::Page { size: UNITS_MAX, token: Bytes::new() });
         let all = visit.cluster.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page }).await?;
         Ok(Self {

@@ -3,7 +3,7 @@
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -19,7 +19,7 @@ const ROLES: [(&str, &str); 2] =
 #[derive(Template)]
 #[template(path = "programs.html")]
 struct Programs<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     programs: Vec<v1::RegisteredProgram>,
     /// The default grant in the form for a new program.
@@ -35,14 +35,14 @@ struct Secret {
     has_door: bool,
 }
 
-pub(super) async fn list(visit: Visit) -> Answer {
+pub(super) async fn list(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let programs = visit.cluster.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await?.programs;
     let narrowest = v1::ProgramGrant { role: ROLES[0].0.into(), unit_id: visit.unit.id.clone(), ..Default::default() };
     visit.page("Pessoas", &Programs { visit: &visit, fields, programs, usual: grant(fields).unwrap_or(narrowest) })
 }
 
-pub(super) async fn change(visit: Visit) -> Answer {
+pub(super) async fn change(visit: StaffRequest) -> Answer {
     let answer = match visit.call.fields.get("acao") {
         "cadastrar" | "segredo" => give_secret(&visit).await,
         _ => visit.change_in_network(write(&visit)).await,
@@ -53,7 +53,7 @@ pub(super) async fn change(visit: Visit) -> Answer {
     }
 }
 
-async fn give_secret(visit: &Visit) -> Answer {
+async fn give_secret(visit: &StaffRequest) -> Answer {
     visit.check_network()?;
     let (fields, secret) = (&visit.call.fields, secret()?);
     let (name, step) = if fields.get("acao") == "cadastrar" {
@@ -70,7 +70,7 @@ async fn give_secret(visit: &Visit) -> Answer {
     visit.page("Pessoas", &Secret { program, secret, origin, has_door })
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let step = match fields.get("acao") {
         "alterar" => Step::Regrant(grant(fields)?),
@@ -83,7 +83,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok("/programas?salvo=1".to_owned())
 }
 
-async fn manage(visit: &Visit, name: &str, step: Step) -> Result<(), Problem> {
+async fn manage(visit: &StaffRequest, name: &str, step: Step) -> Result<(), Problem> {
     let request = v1::ManageProgramRequest { header: None, name: name.to_owned(), step: Some(step) };
     let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     visit.cluster.manage_program(request).await.map(drop).map_err(|error| match error.code() {

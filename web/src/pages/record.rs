@@ -7,7 +7,7 @@ use super::places::Places;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::response::IntoResponse as _;
@@ -45,7 +45,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn of(visit: &Visit, places: &Places, record: v1::ChartRecord) -> Self {
+    pub(super) fn of(visit: &StaffRequest, places: &Places, record: v1::ChartRecord) -> Self {
         let head = record.head.unwrap_or_default();
         let zone = places.zone(&head.unit_id);
         // An import gives this time to records whose source has no date.
@@ -126,7 +126,7 @@ struct Unsaved<'a> {
     fields: &'a Fields,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     let (patient, current, earlier) = match read(&visit).await {
         Err(_) if visit.call.problem.is_some() && visit.call.fields.has("texto") => return unsaved(&visit),
         other => other?,
@@ -140,11 +140,11 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 }
 
 /// Renders a fallback page that keeps the text for resubmission, when a write failed and the form's page cannot be read either.
-pub(super) fn unsaved(visit: &Visit) -> Answer {
+pub(super) fn unsaved(visit: &StaffRequest) -> Answer {
     visit.page("Pacientes", &Unsaved { fields: &visit.call.fields })
 }
 
-async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Problem> {
+async fn read(visit: &StaffRequest) -> Result<(patients::Found, Entry, Vec<Entry>), Problem> {
     let current = version(visit, 0).await?;
     let head = current.head.clone().unwrap_or_default();
     let newest = number(&head);
@@ -160,12 +160,12 @@ async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Pro
 }
 
 /// Reads one version of the record. Version 0 is the current version.
-async fn version(visit: &Visit, version: u32) -> Result<v1::GetRecordResponse, Problem> {
+async fn version(visit: &StaffRequest, version: u32) -> Result<v1::GetRecordResponse, Problem> {
     let record_id = visit.call.fields.id("id")?;
     Ok(visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
 }
 
-pub(super) async fn save(mut visit: Visit) -> Answer {
+pub(super) async fn save(mut visit: StaffRequest) -> Answer {
     match visit.change(write(&visit)).await {
         Err(problem) if problem.code == Some(code::STALE_VERSION) => {
             visit.catch_up().await;
@@ -179,7 +179,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let v1::GetRecordResponse { head, document, .. } = version(visit, 0).await?;
     let (head, seen_version) = (head.unwrap_or_default(), fields.parsed("versao")?);
@@ -212,7 +212,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(next)
 }
 
-fn corrected(visit: &Visit, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
+fn corrected(visit: &StaffRequest, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
     let (fields, mut corrected) = (&visit.call.fields, document.to_vec());
     if notes::text_of(document).is_some_and(|text| text != fields.get("texto")) {
         corrected = notes::with_text(&corrected, typed_text(fields)?).unwrap_or(corrected);
@@ -246,12 +246,12 @@ pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
     Ok(document.into())
 }
 
-pub(super) async fn file(visit: Visit) -> Answer {
+pub(super) async fn file(visit: StaffRequest) -> Answer {
     download(&visit, &version(&visit, visit.call.fields.parsed("versao")?).await?.document)
 }
 
 /// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
-pub(super) fn download(visit: &Visit, document: &[u8]) -> Answer {
+pub(super) fn download(visit: &StaffRequest, document: &[u8]) -> Answer {
     let (fields, files) = (&visit.call.fields, Summary::of("", document, 0, &visit.zone).files);
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
     let (media_type, ending) = file.format();

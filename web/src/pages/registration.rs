@@ -9,7 +9,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -35,7 +35,7 @@ const VISITS: Wanted = Wanted { coming: 24, past: 8, has_cancelled: true };
 #[derive(Template)]
 #[template(path = "new_patient.html")]
 struct New<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     /// Probable duplicates.
     matches: Matches,
@@ -44,7 +44,7 @@ struct New<'a> {
 #[derive(Template)]
 #[template(path = "patient.html")]
 struct Known<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     header: Header<'a>,
     patient: &'a Found,
@@ -60,7 +60,7 @@ struct Known<'a> {
     has_open_pair: Option<bool>,
 }
 
-pub(super) async fn form(mut visit: Visit) -> Answer {
+pub(super) async fn form(mut visit: StaffRequest) -> Answer {
     if !visit.call.fields.has("id") {
         return new_form(visit, Matches::default());
     }
@@ -100,7 +100,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     visit.page("Pacientes", &page)
 }
 
-fn new_form(mut visit: Visit, matches: Matches) -> Answer {
+fn new_form(mut visit: StaffRequest, matches: Matches) -> Answer {
     let searched = visit.call.fields.get("busca").to_owned();
     if let Some((name, value)) = field_of_search(&searched) {
         visit.call.fields.suggest(name, value);
@@ -109,7 +109,7 @@ fn new_form(mut visit: Visit, matches: Matches) -> Answer {
     visit.page("Pacientes", &New { visit: &visit, fields: &visit.call.fields, matches })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     if fields.has("obito") {
         return Box::pin(super::death::save(visit)).await;
@@ -137,7 +137,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// Asks whether a changed, resubmitted form corrects the registered patient or describes a new one. Only the person knows.
-async fn already_registered(mut visit: Visit) -> Answer {
+async fn already_registered(mut visit: StaffRequest) -> Answer {
     visit.catch_up().await;
     let found = vec![patients::get(&visit, visit.call.fields.id("novo")?).await?];
     visit.call.fields.remove("novo");
@@ -147,7 +147,7 @@ async fn already_registered(mut visit: Visit) -> Answer {
     new_form(visit.with(problem), Matches { found, ..Matches::default() })
 }
 
-async fn register(visit: &Visit) -> Result<String, Problem> {
+async fn register(visit: &StaffRequest) -> Result<String, Problem> {
     let (fields, who) = (&visit.call.fields, typed(&visit.call.fields));
     check(&who, &v1::Demographics::default(), visit.zone.today())?;
     let patient_id = fields.id("novo")?;
@@ -164,7 +164,7 @@ async fn register(visit: &Visit) -> Result<String, Problem> {
     Ok(next)
 }
 
-async fn correct(mut visit: Visit) -> Answer {
+async fn correct(mut visit: StaffRequest) -> Answer {
     match visit.change(amend(&visit)).await {
         Err(problem) if problem.code == Some(code::STALE_VERSION) => {
             let problem = take_in_other_change(&mut visit).await?;
@@ -175,7 +175,7 @@ async fn correct(mut visit: Visit) -> Answer {
     }
 }
 
-async fn amend(visit: &Visit) -> Result<String, Problem> {
+async fn amend(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let patient_id = edited_id(fields)?;
     let (stored, mut who) = (patients::registration(visit, patient_id.clone(), 0).await?.own(), typed(fields));
@@ -198,7 +198,7 @@ async fn amend(visit: &Visit) -> Result<String, Problem> {
 
 /// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people
 /// changed, this person's input stays.
-async fn take_in_other_change(visit: &mut Visit) -> Result<Problem, Problem> {
+async fn take_in_other_change(visit: &mut StaffRequest) -> Result<Problem, Problem> {
     let (id, seen_version) = (edited_id(&visit.call.fields)?, visit.call.fields.parsed("versao")?);
     visit.catch_up().await;
     let current = patients::registration(visit, id.clone(), 0).await?;

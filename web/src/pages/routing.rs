@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 type Route = MethodRouter<Arc<App>>;
 
-/// The extractor that a page's handler takes, such as a [`crate::visit::Visit`].
+/// The extractor that a page's handler takes, such as a [`crate::visit::StaffRequest`].
 pub(super) trait Input: FromRequest<Arc<App>> + Send + 'static {}
 
 impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
@@ -46,7 +46,7 @@ pub(super) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl
 }
 
 /// Wraps a handler that writes several times, so that it is not cancelled halfway if the person navigates away.
-pub(super) fn to_the_end<In: Input>(page: impl Page<In>) -> impl Page<In> {
+pub(super) fn uncancellable<In: Input>(page: impl Page<In>) -> impl Page<In> {
     move |input: In| tokio::spawn(page.answer(input)).map(|ended| ended.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR))
 }
 

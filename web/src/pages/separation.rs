@@ -5,14 +5,14 @@
 
 use super::patients;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::http::StatusCode;
 use plantao_client::services::LOCAL;
 use plantao_client::{Id, readable};
 use plantao_proto::public::v1;
 
 /// Refuses a form whose page included a registration that is now another person's.
-pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
+pub(super) async fn check_form(visit: &StaffRequest) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     let others = fields.get("juntos").split(' ').filter(|id| *id != fields.get("paciente"));
     let others: Vec<Id> = others.filter_map(|id| id.parse().ok()).collect();
@@ -28,7 +28,7 @@ pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
 }
 
 /// A new record ends the chart's warning of a wrong merge, so its author must say that they have checked the chart.
-pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
+pub(super) async fn check_warning_seen(visit: &StaffRequest) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     let is_from_chart = fields.find("juntos").is_some();
     if !is_from_chart || fields.has("avisado") {

@@ -4,7 +4,7 @@ use super::words;
 use crate::call::{Answer, Call, Cookie};
 use crate::problem::Problem;
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::AppendHeaders;
@@ -47,7 +47,7 @@ pub(super) async fn enter(mut call: Call) -> Answer {
     }
 }
 
-pub(super) async fn home(visit: Visit) -> Redirect {
+pub(super) async fn home(visit: StaffRequest) -> Redirect {
     if visit.call.sight.staff_await_readmission && visit.has_any_role(&[Kind::Manager]) {
         return visit.redirect("/pessoas");
     }

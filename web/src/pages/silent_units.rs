@@ -3,7 +3,7 @@
 //! The field `ciente` names the professional about whom the form has warned. A sender that leaves the field out is a script,
 //! which could not answer a question.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_proto::public::v1;
 
@@ -15,7 +15,7 @@ pub(super) struct Warning {
 }
 
 impl Warning {
-    pub(super) async fn about(visit: &Visit, slot: v1::Slot) -> Option<Self> {
+    pub(super) async fn about(visit: &StaffRequest, slot: v1::Slot) -> Option<Self> {
         // To a unit that is cut off, all others are silent, and its pages say so already.
         if !visit.works_fully() {
             return None;
@@ -34,7 +34,7 @@ impl Warning {
     }
 
     /// Returns the warning for the professional that is selected in the form.
-    pub(super) async fn about_form(visit: &Visit) -> Option<Self> {
+    pub(super) async fn about_form(visit: &StaffRequest) -> Option<Self> {
         let fields = &visit.call.fields;
         // The answer does not depend on the time or the room, which a new form does not have yet.
         let start_ms = visit.zone.typed(fields, "dia", "hora").unwrap_or_else(|_| crate::when::now_ms());
@@ -46,7 +46,7 @@ impl Warning {
 }
 
 /// Whether the form must come back with a warning that the person has not seen yet.
-pub(super) async fn must_ask(visit: &Visit) -> bool {
+pub(super) async fn must_ask(visit: &StaffRequest) -> bool {
     let fields = &visit.call.fields;
     fields.has("ciente")
         && fields.get("ciente") != fields.get("profissional")

@@ -5,9 +5,9 @@ use super::claims::Shown;
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
 use crate::door::{self, Browser};
-use crate::sight::Sight;
+use crate::sight::ClusterView;
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::{unit_links, when};
 use askama::Template;
 use axum::http::StatusCode;
@@ -26,7 +26,7 @@ const CHART_WAIT_MAX: Duration = Duration::from_secs(3);
 #[template(path = "status.html")]
 struct Status<'a> {
     call: &'a Call,
-    sight: &'a Sight,
+    sight: &'a ClusterView,
     /// A sentence on whether this browser could keep working without this server. Empty while that is unknown.
     readiness: String,
 }
@@ -129,7 +129,8 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
     if call.sight.standing == Standing::Down && call.app.desks.get(call.cookie(Cookie::Desk)).is_some() {
         return pulse(call).await;
     }
-    let Some(mut visit) = Visit::of(call).await?.filter(|visit| visit.id() == visit.call.fields.get("pessoa")) else {
+    let Some(mut visit) = StaffRequest::of(call).await?.filter(|visit| visit.id() == visit.call.fields.get("pessoa"))
+    else {
         return Ok(StatusCode::UNAUTHORIZED.into_response());
     };
     visit.call.sight = next_sight(&visit.call, Some(&visit.unit.id)).await;
@@ -157,7 +158,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
 }
 
 /// Waits for the cluster's next state, and returns as soon as the open page's version is outdated.
-async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
+async fn next_sight(call: &Call, unit: Option<&[u8]>) -> ClusterView {
     let (mut sight, seen) = (call.app.sight.clone(), call.fields.get("versao"));
     drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version_like(unit, seen) != seen)).await);
     sight.borrow().clone()

@@ -7,7 +7,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::standing::Standing;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::response::IntoResponse as _;
@@ -40,7 +40,7 @@ struct Trail<'a> {
     gaps: Vec<String>,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let is_detailed = fields.get("ver") == "tudo";
     let mut page =
@@ -67,7 +67,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
 }
 
 /// Downloads the accesses as CSV, with a byte order mark and semicolons, as spreadsheets in Brazil expect.
-pub(super) async fn export(visit: Visit) -> Answer {
+pub(super) async fn export(visit: StaffRequest) -> Answer {
     let (accesses, gaps) = accesses(&visit).await?;
     let warning = |gap: String| {
         std::array::from_fn(
@@ -84,7 +84,7 @@ pub(super) async fn export(visit: Visit) -> Answer {
 }
 
 /// Returns the accesses for the period and person in the URL, oldest first, and the reasons why some may be missing.
-async fn accesses(visit: &Visit) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
+async fn accesses(visit: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
     let fields = &visit.call.fields;
     let day = |name| fields.has(name).then(|| fields.parsed::<Date>(name)).transpose();
     let midnight = |day: Date| visit.zone.instant(day, Time::MIN);

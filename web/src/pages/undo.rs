@@ -5,7 +5,7 @@ use super::history::{self, History};
 use super::{blocks, occupancy, words};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::http::StatusCode;
 use plantao_client::services::{FRESHEST, RestorePlan};
 use plantao_client::{Error, Id};
@@ -16,7 +16,7 @@ use plantao_proto::public::v1::RestoreObstacle;
 
 const REASON: &str = "Desfeito na página";
 
-pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn last_change(visit: &StaffRequest) -> Result<String, Problem> {
     let receipt = agenda_view::receipt(visit);
     let undo = receipt.as_ref().and_then(|receipt| receipt.undo.as_ref());
     if undo.is_some_and(|undo| !undo.only_cancels()) {
@@ -43,7 +43,7 @@ pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Applies each undo step that is still possible. The receipt names the steps that were not.
-pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Problem> {
+pub(super) async fn bookings(visit: &StaffRequest, steps: &[Step]) -> Result<String, Problem> {
     let (mut done, mut refusals) = (Vec::new(), Vec::new());
     for step in steps {
         match take(visit, step).await {
@@ -89,7 +89,7 @@ pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Pr
 }
 
 /// Applies one undo step, and returns the resulting booking.
-async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Problem> {
+async fn take(visit: &StaffRequest, step: &Step) -> Result<v1::AppointmentVersion, Problem> {
     let found = History::read(visit, step.booking.clone(), FRESHEST).await?;
     if found.now.version != step.seen {
         return if is_repetition(visit, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
@@ -127,7 +127,7 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
 }
 
 /// Whether the current version results from this same undo step, as after a double click.
-fn is_repetition(visit: &Visit, now: &v1::AppointmentVersion, step: &Step) -> bool {
+fn is_repetition(visit: &StaffRequest, now: &v1::AppointmentVersion, step: &Step) -> bool {
     // Provisional version numbers count the whole unit's changes, so they need not be consecutive.
     (now.version.checked_sub(1) == Some(step.seen) || is_provisional(now.version))
         && now.author_id == visit.person.id
@@ -136,7 +136,10 @@ fn is_repetition(visit: &Visit, now: &v1::AppointmentVersion, step: &Step) -> bo
 }
 
 /// Applies a restore. Returns the number of restored bookings, and the remaining plan.
-pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Result<(usize, RestorePlan), Problem> {
+pub(super) async fn apply(
+    visit: &StaffRequest,
+    request: v1::ApplyRestoreRequest,
+) -> Result<(usize, RestorePlan), Problem> {
     let mut count = 0;
     match visit.cluster.apply_restore(request, |done| count += done.ids.len()).await {
         Ok(left) => Ok((count, left)),
@@ -151,7 +154,7 @@ pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Re
     }
 }
 
-async fn check_nothing_stays(visit: &Visit, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
+async fn check_nothing_stays(visit: &StaffRequest, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
     if !plan.summary.denied.is_empty() {
         return Err(Problem::denied());
     }

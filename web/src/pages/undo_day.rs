@@ -9,7 +9,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -28,7 +28,7 @@ const LATEST_MAX: usize = 50;
 #[derive(Template)]
 #[template(path = "undo_day.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     day: Date,
     at_ms: i64,
@@ -61,7 +61,7 @@ struct Item {
     changed: String,
 }
 
-pub(super) async fn plan(mut visit: Visit) -> Answer {
+pub(super) async fn plan(mut visit: StaffRequest) -> Answer {
     visit.check_network()?;
     if !visit.can_book() {
         return Err(Problem::denied());
@@ -83,14 +83,14 @@ pub(super) async fn plan(mut visit: Visit) -> Answer {
     visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, day, at_ms, plan, latest })
 }
 
-pub(super) async fn apply(visit: Visit) -> Answer {
+pub(super) async fn apply(visit: StaffRequest) -> Answer {
     match visit.change_in_network(write(&visit)).await {
         Err(problem) => plan(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (day, at_ms) = (fields.parsed("dia")?, fields.parsed("instante")?);
     // Without a digest, the node would accept any plan.
@@ -116,7 +116,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     View::of(fields, day).confirm(visit, receipt)
 }
 
-async fn read_plan(visit: &Visit, day: Date) -> Result<(i64, Plan), Problem> {
+async fn read_plan(visit: &StaffRequest, day: Date) -> Result<(i64, Plan), Problem> {
     let fields = &visit.call.fields;
     let at_ms = if fields.has("instante") {
         fields.parsed("instante")?
@@ -142,7 +142,7 @@ async fn read_plan(visit: &Visit, day: Date) -> Result<(i64, Plan), Problem> {
 }
 
 /// Returns the recent changes, newest first. Few people know the minute of a mistake, but they recognise it in this list.
-async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
+async fn latest(visit: &StaffRequest, day: Date) -> Result<Vec<Latest>, Problem> {
     let (unit_id, since_ms) = (visit.unit.id.clone(), when::now_ms() - LATEST_MS);
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
     let changes = visit.cluster.list_unit_changes(request).await?.changes;
@@ -184,14 +184,14 @@ async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
     Ok(latest)
 }
 
-async fn ask_plan(visit: &Visit, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
+async fn ask_plan(visit: &StaffRequest, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
     if at_ms > when::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
     }
     Ok(visit.cluster.plan_restore(v1::PlanRestoreRequest { scope: Some(scope(visit, day)?), at_ms }).await?)
 }
 
-fn scope(visit: &Visit, day: Date) -> Result<v1::RestoreScope, Problem> {
+fn scope(visit: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
     let during = visit.zone.days(day, 1)?;
     Ok(v1::RestoreScope {
         unit_id: visit.unit.id.clone(),
@@ -203,7 +203,7 @@ fn scope(visit: &Visit, day: Date) -> Result<v1::RestoreScope, Problem> {
 }
 
 impl Item {
-    fn of(item: &v1::RestoreItem, visit: &Visit, directory: &Directory, patients: &PatientList) -> Self {
+    fn of(item: &v1::RestoreItem, visit: &StaffRequest, directory: &Directory, patients: &PatientList) -> Self {
         let described = |booking: &Option<v1::Appointment>| {
             let booking = booking.clone().unwrap_or_default();
             let place = history::place(visit, directory, &booking.slot.clone().unwrap_or_default());

@@ -7,7 +7,7 @@ pub(super) use change::{change, professionals};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use futures_util::TryStreamExt as _;
 use plantao_client::identity::Kind;
@@ -44,13 +44,13 @@ struct Section {
 #[derive(Template)]
 #[template(path = "unit.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     sections: [Section; 2],
     can_write: bool,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     if !visit.has_any_role(&[Kind::Manager, Kind::Operator]) {
         return Err(Problem::denied());
     }
@@ -76,7 +76,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 }
 
 /// Returns the unit's professionals or rooms by name, with the retired ones last.
-async fn entries(visit: &Visit, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
+async fn entries(visit: &StaffRequest, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
     let (read, unit_id) = (Some(LOCAL), visit.unit.id.clone());
     let entry = |id: &[u8], name, former_names, retired_ms| Entry { id: id_text(id), name, former_names, retired_ms };
     let mut entries: Vec<Entry> = if kind == EntryKind::Room {

@@ -5,7 +5,7 @@ use super::patient_header::{Header, Tab};
 use super::patients;
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use futures_util::TryStreamExt as _;
@@ -35,7 +35,7 @@ impl Viewer {
     }
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let ids = fields.all("id").map(str::parse).collect::<Result<Vec<Id>, _>>().map_err(|_| Problem::not_found())?;
     // A request that names the patient comes from the form "Comparar", which needs exactly two photographs.

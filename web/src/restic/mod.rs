@@ -67,7 +67,7 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
 async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
     let (path, as_of_ms) = request::without_time(head.uri.path());
-    let (path, reports) = request::without_promise(&path);
+    let (path, reports) = request::strip_reported(&path);
     let (repository, target) = request::target(&path).ok_or(Refusal::NO_SUCH_PATH)?;
     let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
     let installation =

@@ -31,7 +31,7 @@ pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
 }
 
 /// Strips `/reported` from a path. Returns the remaining path and whether the segment was there.
-pub(super) fn without_promise(path: &str) -> (Cow<'_, str>, bool) {
+pub(super) fn strip_reported(path: &str) -> (Cow<'_, str>, bool) {
     let split = || {
         let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
         Some((format!("/restic/{repository}/{}", rest.strip_prefix("reported/")?).into(), true))
@@ -137,9 +137,9 @@ mod tests {
 
     #[test]
     fn reported_segment_is_detected_and_stripped_from_the_path() {
-        let (path, reports) = without_promise("/restic/caixa/reported/complete/0a1b2c3d");
+        let (path, reports) = strip_reported("/restic/caixa/reported/complete/0a1b2c3d");
         assert_eq!((target(&path), reports), (Some(("caixa", Target::Complete(vec![10, 27, 44, 61]))), true));
-        assert_eq!(without_promise("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
+        assert_eq!(strip_reported("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
     }
 
     #[test]
@@ -161,7 +161,7 @@ mod tests {
             encoded in "[A-Za-z0-9+/= ]{0,12}",
             bytes: u64,
         ) {
-            if let Some((repository, target)) = target(&without_promise(&without_time(&format!("/restic/{path}")).0).0) {
+            if let Some((repository, target)) = target(&strip_reported(&without_time(&format!("/restic/{path}")).0).0) {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
             }

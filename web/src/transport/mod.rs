@@ -78,10 +78,10 @@ pub(crate) async fn serve(
         let (tls, router) = (certificate.as_mut().map(Certificate::acceptor), router.clone());
         let task = tokio::spawn(async move {
             match tls {
-                None => converse(stream, (peer, RemotePort(address.port())), requests, router).await,
+                None => handle_browser_connection(stream, (peer, RemotePort(address.port())), requests, router).await,
                 Some(tls) => {
                     if let Ok(Ok(stream)) = timeout(HEAD_TIME_MAX, tls.accept(stream)).await {
-                        converse(stream, (peer, RemotePort(address.port())), requests, router).await;
+                        handle_browser_connection(stream, (peer, RemotePort(address.port())), requests, router).await;
                     }
                 }
             }
@@ -96,7 +96,7 @@ pub(crate) async fn serve(
 }
 
 /// Serves one connection. `requests` receives the time of each request.
-async fn converse(
+async fn handle_browser_connection(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     (peer, port): (Peer, RemotePort),
     requests: watch::Sender<Instant>,

@@ -28,7 +28,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// A file that has arrived whole.
 #[derive(Clone)]
-pub(crate) struct Received {
+pub(crate) struct UploadedFile {
     pub(crate) field: String,
     pub(crate) name: String,
     pub(crate) source: Arc<dyn ImageSource>,
@@ -37,7 +37,7 @@ pub(crate) struct Received {
 pub(super) struct Form {
     /// The text fields, URL-encoded like the body of a form without files.
     pub(super) texts: String,
-    pub(super) files: Vec<Received>,
+    pub(super) files: Vec<UploadedFile>,
 }
 
 pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Result<Form, Problem> {
@@ -57,7 +57,7 @@ pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Resu
         let spool = spool(field, directory, &unparsed).await?;
         // A file field in which nothing was chosen comes without a name and without bytes.
         if !name.is_empty() || spool.bytes() > 0 {
-            files.push(Received { field: field_name, name, source: Arc::new(spool) });
+            files.push(UploadedFile { field: field_name, name, source: Arc::new(spool) });
         }
     }
     Ok(Form { texts: form_urlencoded::Serializer::new(String::new()).extend_pairs(texts).finish(), files })

@@ -9,13 +9,13 @@ mod camera;
 mod form;
 mod spool;
 
-pub(crate) use form::Received;
+pub(crate) use form::UploadedFile;
 
 use crate::App;
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode};
@@ -59,13 +59,13 @@ impl Default for Limits {
 }
 
 /// A request of a person who is signed in, whose body is still unread.
-pub(crate) struct Upload(pub(crate) Visit, pub(crate) Unread);
+pub(crate) struct Upload(pub(crate) StaffRequest, pub(crate) UnreadBody);
 
-pub(crate) struct Unread(Body);
+pub(crate) struct UnreadBody(Body);
 
 /// The files of one form. Dropping the value releases their reserved disk space.
 pub(crate) struct Files {
-    all: Vec<Received>,
+    all: Vec<UploadedFile>,
     slots: OwnedSemaphorePermit,
 }
 
@@ -74,13 +74,13 @@ impl FromRequest<Arc<App>> for Upload {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
         let (head, body) = request.into_parts();
-        Ok(Self(Visit::from_request(Request::from_parts(head, Body::empty()), app).await?, Unread(body)))
+        Ok(Self(StaffRequest::from_request(Request::from_parts(head, Body::empty()), app).await?, UnreadBody(body)))
     }
 }
 
-impl Unread {
+impl UnreadBody {
     /// Reads the form. Its text fields become the fields of `visit`.
-    pub(crate) async fn read(self, visit: &mut Visit) -> Result<Files, Problem> {
+    pub(crate) async fn read(self, visit: &mut StaffRequest) -> Result<Files, Problem> {
         let (call, headers) = (&visit.call, &visit.call.head.headers);
         let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
         let bytes = announced_bytes(visit).unwrap_or(IMAGE_BYTES_MAX);
@@ -93,7 +93,7 @@ impl Unread {
 }
 
 impl Files {
-    pub(crate) fn of(&self, field: &str) -> Vec<&Received> {
+    pub(crate) fn of(&self, field: &str) -> Vec<&UploadedFile> {
         self.all.iter().filter(|file| file.field == field).collect()
     }
 
@@ -109,7 +109,7 @@ impl Files {
 }
 
 /// Returns the form's announced size. A proxy may leave it out.
-pub(crate) fn announced_bytes(visit: &Visit) -> Option<u64> {
+pub(crate) fn announced_bytes(visit: &StaffRequest) -> Option<u64> {
     header(&visit.call.head.headers, "content-length").parse().ok()
 }
 
@@ -137,15 +137,15 @@ fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
     if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
 }
 
-impl Received {
+impl UploadedFile {
     /// Derives the file's id from the form's random id, the content and `description`. So resubmitting a form stores nothing
     /// twice, and resubmitting it with another file stores that file.
-    pub(crate) async fn id(&self, visit: &Visit, description: &str) -> Result<Id, Problem> {
+    pub(crate) async fn id(&self, visit: &StaffRequest, description: &str) -> Result<Id, Problem> {
         Ok(self.id_by_description(visit).await?(description))
     }
 
     /// As [`Self::id`], for trying several descriptions.
-    pub(crate) async fn id_by_description(&self, visit: &Visit) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
+    pub(crate) async fn id_by_description(&self, visit: &StaffRequest) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
         let form: Id = visit.call.fields.parsed("novo")?;
         let _turn = turn(visit).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
@@ -154,7 +154,7 @@ impl Received {
 
     /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
     /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
-    pub(crate) async fn check(&self, visit: &Visit, is_image: bool) -> Result<Option<String>, Problem> {
+    pub(crate) async fn check(&self, visit: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
         let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
         let read = move || -> Result<_, PutError> {
             let head =
@@ -188,7 +188,7 @@ impl Received {
     }
 
     /// Returns when the camera or the device created the file. A time without a zone is read in the unit's time zone.
-    pub(crate) async fn taken_ms(&self, visit: &Visit) -> Result<Option<i64>, Problem> {
+    pub(crate) async fn taken_ms(&self, visit: &StaffRequest) -> Result<Option<i64>, Problem> {
         let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
         Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
             Some(Moment::Instant(ms)) => Some(ms),
@@ -197,22 +197,22 @@ impl Received {
         })
     }
 
-    pub(crate) async fn store_as_image(&self, visit: &Visit, image: &NewImage) -> Result<(), Problem> {
+    pub(crate) async fn store_as_image(&self, visit: &StaffRequest, image: &NewImage) -> Result<(), Problem> {
         let _turn = turn(visit).await?;
         let stored = visit.cluster.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
-        visit.note_provisional(only_waits(&stored));
+        visit.note_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 
-    pub(crate) async fn store_as_document(&self, visit: &Visit, document: &NewDocument) -> Result<(), Problem> {
+    pub(crate) async fn store_as_document(&self, visit: &StaffRequest, document: &NewDocument) -> Result<(), Problem> {
         let _turn = turn(visit).await?;
         let stored = visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
-        visit.note_provisional(only_waits(&stored));
+        visit.note_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 }
 
-/// The form's remark, with the name that [`Received::check`] has found in the file's header.
+/// The form's remark, with the name that [`UploadedFile::check`] has found in the file's header.
 pub(crate) fn remarks(fields: &Fields, header: Option<String>) -> String {
     let header = header.map(|name| format!("Nome no cabeçalho do exame: {name}"));
     let typed = Some(fields.get("observacao").to_owned()).filter(|text| !text.is_empty());
@@ -228,11 +228,11 @@ pub(crate) fn after_saving(saved: usize, all: usize, problem: Problem) -> Proble
     }
 }
 
-fn only_waits(stored: &ImageCommitted) -> bool {
+fn is_only_in_outbox(stored: &ImageCommitted) -> bool {
     stored.image.as_ref().is_some_and(|image| image.provisional)
 }
 
-async fn turn(visit: &Visit) -> Result<SemaphorePermit<'_>, Problem> {
+async fn turn(visit: &StaffRequest) -> Result<SemaphorePermit<'_>, Problem> {
     visit.call.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
 }
 
@@ -241,7 +241,7 @@ pub(crate) fn options() -> PutOptions {
 }
 
 /// Converts the response to JSON for `upload.js`. For any other client, returns `done` unchanged.
-pub(crate) fn answer_script(visit: &Visit, done: Answer) -> Answer {
+pub(crate) fn answer_script(visit: &StaffRequest, done: Answer) -> Answer {
     if !visit.call.head.headers.contains_key(SCRIPTED) {
         return done;
     }

@@ -42,15 +42,15 @@ impl Door {
     }
 
     /// Opens an HTTP/2 connection that reads and discards all incoming data until the node closes it.
-    pub(super) async fn speak(&self) -> Result<Speaker<WriteHalf<ClientConnection>>, Fault> {
+    pub(super) async fn speak(&self) -> Result<FrameWriter<WriteHalf<ClientConnection>>, Fault> {
         let (mut answers, out) = split(self.open().await?);
         tokio::spawn(async move { tokio::io::copy(&mut answers, &mut tokio::io::sink()).await });
-        Speaker::begin(out).await
+        FrameWriter::begin(out).await
     }
 
     /// Opens an HTTP/2 connection that never reads.
-    pub(super) async fn speak_only(&self) -> Result<Speaker<ClientConnection>, Fault> {
-        Speaker::begin(self.open().await?).await
+    pub(super) async fn speak_only(&self) -> Result<FrameWriter<ClientConnection>, Fault> {
+        FrameWriter::begin(self.open().await?).await
     }
 }
 
@@ -66,13 +66,13 @@ pub(super) enum Fault {
 }
 
 /// Writes raw HTTP/2 frames.
-pub(super) struct Speaker<W> {
+pub(super) struct FrameWriter<W> {
     out: W,
     frames: Vec<u8>,
     next: u32,
 }
 
-impl<W: AsyncWrite + Unpin> Speaker<W> {
+impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     async fn begin(out: W) -> Result<Self, Fault> {
         let mut speaker = Self { out, frames: PREFACE.to_vec(), next: 1 };
         let mut window = INITIAL_WINDOW_SIZE.to_be_bytes().to_vec();
@@ -175,7 +175,7 @@ mod tests {
     #[tokio::test]
     async fn frames_match_the_http2_wire_format() {
         let (here, mut there) = tokio::io::duplex(1 << 16);
-        let mut speaker = Speaker::begin(here).await.unwrap();
+        let mut speaker = FrameWriter::begin(here).await.unwrap();
         speaker.reset(2).await.unwrap();
         let stream = speaker.begin_empty().unwrap();
         speaker.empty(stream, 3).await.unwrap();

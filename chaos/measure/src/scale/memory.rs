@@ -65,7 +65,7 @@ async fn phase(
     network: &mut LocalNetwork,
     work: impl AsyncFnOnce(&mut LocalNetwork) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
-    let (began, fall) = (Instant::now(), network.next_fall());
+    let (began, fall) = (Instant::now(), network.next_crash());
     let working = Box::pin(async {
         work(network).await?;
         settle(network).await

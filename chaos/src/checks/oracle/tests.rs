@@ -182,21 +182,21 @@ fn agenda_state_that_never_existed_is_detected() {
 fn final_state_is_compared_row_by_row() {
     let (calls, trail) = run();
     let booking = Booking { id: id(20), patient: id(3), slot: SLOT(2), stage: Stage::Cancelled, version: 2 };
-    let good = Finale {
+    let good = FinalState {
         node: "centro".to_owned(),
         bookings: [(id(20), booking)].into(),
         records: [(id(30), (2, Some(8)))].into(),
     };
     let mut findings = Findings::default();
     let replay = Replay::of(&calls, &trail, &mut findings);
-    let count = |finale: &Finale| {
+    let count = |finale: &FinalState| {
         let mut findings = Findings::default();
-        replay.check_finale(finale, &mut findings);
+        replay.check_final_state(finale, &mut findings);
         findings.count
     };
     assert_eq!(count(&good), 0);
-    assert_eq!(count(&Finale { bookings: BTreeMap::new(), ..good.clone() }), 1);
-    assert_eq!(count(&Finale { records: [(id(30), (1, Some(7)))].into(), ..good.clone() }), 1);
+    assert_eq!(count(&FinalState { bookings: BTreeMap::new(), ..good.clone() }), 1);
+    assert_eq!(count(&FinalState { records: [(id(30), (1, Some(7)))].into(), ..good.clone() }), 1);
     let mut more = good;
     more.bookings.insert(id(21), Booking { id: id(21), stage: Stage::Booked, ..booking });
     assert_eq!(count(&more), 1);
@@ -251,7 +251,7 @@ fn record_read_missing_from_the_audit_trail_is_detected() {
     let calls = [&calls[..], &[shown(1), shown(2), shown(2)]].concat();
     let count_with = |noted: &[((Id, u32), u64)], lies: &[Lie]| {
         let mut findings = Findings::default();
-        check_noted(&calls, &noted.iter().copied().collect(), lies, &mut findings);
+        check_reads_are_audited(&calls, &noted.iter().copied().collect(), lies, &mut findings);
         findings.count
     };
     let count = |noted: &[((Id, u32), u64)]| count_with(noted, &[]);

@@ -4,7 +4,7 @@
 //! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired history ─► tell the cluster
 //! ```
 
-use super::feed::{Fed, feed_from_any, judge};
+use super::feed::{BackupResult, feed_from_any, judge};
 use super::gauge::Gauge;
 use super::identity::{self, Identity};
 use super::outboxes::{self, Outboxes};
@@ -192,7 +192,7 @@ struct Checked {
 /// Verifies the copy, runs a trial restore if one is due, and deletes expired history only if both succeeded.
 async fn check_and_prune(
     copy: &ArchiveCopy,
-    fed: &mut Fed,
+    fed: &mut BackupResult,
     (known, nodes): (Option<&v1::ArchiveCopy>, &[(AdminNode, GetArchiveResponse)]),
     gauge: &Gauge<'_>,
     lang: Lang,

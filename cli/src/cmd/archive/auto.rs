@@ -82,12 +82,12 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
     let (node, (shown, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
     let progress = watch::Sender::default();
     // A separate task, because probing a slow disk blocks.
-    tokio::spawn(keep_showing(node.clone(), state, progress.subscribe()));
+    tokio::spawn(publish_disk_state(node.clone(), state, progress.subscribe()));
     session.out.remark(&say!(session.out.lang, "backup-waiting"));
     Service { args: &args, session, node, shown, progress }.watch().await
 }
 
-async fn keep_showing(
+async fn publish_disk_state(
     node: AdminNode,
     mut state: watch::Receiver<DiskState>,
     progress: watch::Receiver<BackupProgress>,
@@ -280,7 +280,7 @@ impl Service<'_> {
         };
         let updated = attach::update(job, vec![(self.node.clone(), network.clone())], self.session).await;
         let handed_back = match owner {
-            Some(owner) => mount::hand_back(folder, &owner).await,
+            Some(owner) => mount::chown_to_owner(folder, &owner).await,
             None => Ok(()),
         };
         let updated = updated?;

@@ -5,7 +5,7 @@
 //! ```
 
 use super::gauge::Gauge;
-use super::holding::{Holding, summaries};
+use super::holding::{RestorableTimeline, summaries};
 use super::view::Reader;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -30,7 +30,7 @@ const FLUSH_PAUSE: Duration = Duration::from_millis(250);
 const CHUNK_BYTES: u64 = 1 << 20;
 
 /// The state of a backup copy after a run.
-pub(super) struct Fed {
+pub(super) struct BackupResult {
     /// The first node that supplied files.
     pub(super) node: AdminNode,
     /// The last catalog that the copy received.
@@ -47,18 +47,18 @@ pub(super) async fn feed_from_any(
     others: OtherHistories,
     gauge: &Gauge<'_>,
     session: &Session,
-) -> Result<Fed, Failure> {
+) -> Result<BackupResult, Failure> {
     let last = copy.newest().map(|catalog| catalog.head.grant.node);
     nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
     let (mut run, mut first_error) = (Run { copy, others, gauge, session }, None);
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.feed_with_retries(node, archive).await {
             Ok(Some((catalog, progress))) => {
-                let fed = Fed { node: node.clone(), catalog, progress, remarks: Vec::new() };
+                let fed = BackupResult { node: node.clone(), catalog, progress, remarks: Vec::new() };
                 return Ok(run.complete(fed, &nodes[nth + 1..]).await?);
             }
             Ok(None) => {}
-            Err(error) if is_of_one_node(&error) => first_error = first_error.or(Some(error)),
+            Err(error) if is_node_specific(&error) => first_error = first_error.or(Some(error)),
             Err(error) => {
                 if let Error::OtherHistory { histories, .. } = &error
                     && !session.out.format.is_json()
@@ -78,7 +78,7 @@ fn chunk_ids(wire: &[impl AsRef<[u8]>]) -> Vec<[u8; 32]> {
 }
 
 /// Whether the error is specific to one node, so that another node may succeed.
-fn is_of_one_node(error: &Error) -> bool {
+fn is_node_specific(error: &Error) -> bool {
     matches!(error, Error::Damaged { .. } | Error::Rewound { .. } | Error::Node(_))
 }
 
@@ -98,7 +98,11 @@ struct Run<'a> {
 
 impl Run<'_> {
     /// Fills gaps from other nodes. A node has no history from before it joined, or from a time when it was far behind.
-    async fn complete(&mut self, mut fed: Fed, nodes: &[(AdminNode, GetArchiveResponse)]) -> Result<Fed, Error> {
+    async fn complete(
+        &mut self,
+        mut fed: BackupResult,
+        nodes: &[(AdminNode, GetArchiveResponse)],
+    ) -> Result<BackupResult, Error> {
         // The first node has determined which timeline the copy holds.
         self.others = OtherHistories::Refuse;
         let mut found = None;
@@ -120,7 +124,7 @@ impl Run<'_> {
                 }
                 // The report names what is still missing.
                 Ok(None) | Err(Error::OtherHistory { .. }) => {}
-                Err(error) if is_of_one_node(&error) => {}
+                Err(error) if is_node_specific(&error) => {}
                 Err(error) => return Err(error),
             }
         }
@@ -189,7 +193,11 @@ impl Run<'_> {
 }
 
 /// Returns the restorable periods of the copy, and the damaged files that the rows of `catalog` do not need.
-pub(super) fn judge(place: &Place, found: Verification, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
+pub(super) fn judge(
+    place: &Place,
+    found: Verification,
+    catalog: &Catalog,
+) -> Result<(RestorableTimeline, Vec<String>), Error> {
     let series = catalog.head.series();
     let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);
     let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
@@ -202,7 +210,7 @@ pub(super) fn judge(place: &Place, found: Verification, catalog: &Catalog) -> Re
     let is_needed = |path: &&String| path.starts_with(&series) || Head::until_ms_of(path) > Some(catalog.head.until_ms);
     match found.damaged.iter().find(is_needed) {
         Some(path) => Err(Error::Damaged { path: path.clone() }),
-        None => Ok((Holding::of(&found.histories, ours), found.damaged)),
+        None => Ok((RestorableTimeline::of(&found.histories, ours), found.damaged)),
     }
 }
 

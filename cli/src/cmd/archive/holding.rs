@@ -10,7 +10,7 @@ use plantao_text::say;
 use serde_json::{Value, json};
 
 /// One timeline of a backup copy, with its ancestors.
-pub(super) struct Holding {
+pub(super) struct RestorableTimeline {
     history: String,
     /// Oldest first.
     pub(super) periods: Vec<ArchivePeriod>,
@@ -22,7 +22,7 @@ pub(super) struct Holding {
     pub(super) remarks: Vec<String>,
 }
 
-impl Holding {
+impl RestorableTimeline {
     pub(super) fn of(histories: &Histories, chosen: &History) -> Self {
         let periods = histories.periods(chosen).into_iter();
         let gaps = histories.gaps(chosen).into_iter();

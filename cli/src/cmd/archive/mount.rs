@@ -43,7 +43,7 @@ pub(super) fn owner(folder: &Path) -> Option<String> {
 }
 
 /// Gives root's new files to `owner`, who could not continue the copy otherwise.
-pub(super) async fn hand_back(folder: &Path, owner: &str) -> Result<(), Failure> {
+pub(super) async fn chown_to_owner(folder: &Path, owner: &str) -> Result<(), Failure> {
     let paths =
         ["archive", "chunks", "outbox", "sums", "label.json", "reads.json", COPY_ID_FILE].map(|name| folder.join(name));
     run(Command::new("chown").args(["-R", "--from=+0", owner]).args(paths.iter().filter(|path| path.exists()))).await

@@ -1,6 +1,6 @@
 //! The trial restore at the end of a backup to a disk. A unit's node restores from files that this program reads from the disk.
 
-use super::feed::Fed;
+use super::feed::BackupResult;
 use crate::failure::Failure;
 use crate::names::Subject;
 use crate::output::told;
@@ -20,7 +20,7 @@ pub(super) enum Trial {
 impl Trial {
     pub(super) async fn run(
         place: &Place,
-        fed: &Fed,
+        fed: &BackupResult,
         nodes: &[(AdminNode, GetArchiveResponse)],
         lang: Lang,
     ) -> Result<Self, Error> {

@@ -3,7 +3,7 @@
 //! The replay with the recovery key runs in `plantaod`. The replay must apply the same rules as a restore, and the CLI contains
 //! none of those rules.
 
-use super::holding::{self, Holding, summaries};
+use super::holding::{self, RestorableTimeline, summaries};
 use super::view::{Reader, periods};
 use super::{PlaceArgs, naming, record};
 use crate::escape::shell_word;
@@ -160,7 +160,7 @@ impl Check<'_> {
     fn finish(&self, session: &Session) -> Result<Exit, Failure> {
         let reader = Reader::of(session);
         let mut report = self.report(&reader);
-        reader.name_the_place(&mut report, &super::target::describe(&self.place));
+        reader.adapt_footer_to_location(&mut report, &super::target::describe(&self.place));
         session.out.report(&report)?;
         Ok(match self.depth {
             _ if !self.found.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
@@ -177,7 +177,7 @@ impl Check<'_> {
 
     pub(super) fn report(&self, reader: &Reader<'_>) -> Report {
         let Verification { newest, files, damaged, histories, .. } = self.found;
-        let holding = self.chosen.map(|chosen| Holding::of(histories, chosen));
+        let holding = self.chosen.map(|chosen| RestorableTimeline::of(histories, chosen));
         let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
         let (grant, Beside { id, label, waiting_requests }) = (&newest.head.grant, &self.beside);
         let paper = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.paper();
@@ -188,7 +188,7 @@ impl Check<'_> {
         let value = json!({
             "place": self.place, "cluster_name": grant.network, "network_key": grant.network_key.to_string(),
             "periods": periods(held), "files": files, "damaged": damaged, "missing_chunks": self.missing_chunks(),
-            "branches": holding::values(histories.branches()), "restore": holding.as_ref().map(Holding::value),
+            "branches": holding::values(histories.branches()), "restore": holding.as_ref().map(RestorableTimeline::value),
             "replay": replay, "name": label.name, "paper": paper, "outbox_requests": waiting_requests,
         });
         let footer = self.footer(holding.as_ref(), reader);
@@ -198,7 +198,7 @@ impl Check<'_> {
         Report { kind: "archive_check", head: Map::new(), items: Items::One("check", value), table }
     }
 
-    fn footer(&self, holding: Option<&Holding>, reader: &Reader<'_>) -> Vec<String> {
+    fn footer(&self, holding: Option<&RestorableTimeline>, reader: &Reader<'_>) -> Vec<String> {
         let (Verification { files, damaged, histories, .. }, lang) = (self.found, reader.lang);
         let (quoted, chunks) = (shell_word(&self.place), self.missing_chunks());
         let place = &*quoted;

@@ -183,7 +183,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Adapts the report's footer to the kind of location: only a disk can be unplugged, and a folder must not look like a disk.
-    pub(super) fn name_the_place(&self, report: &mut Report, place: &ArchiveCopy) {
+    pub(super) fn adapt_footer_to_location(&self, report: &mut Report, place: &ArchiveCopy) {
         let (eject, footer) = (say!(self.lang, "backup-safe-to-unplug"), &mut report.table.footer);
         if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
             *line = say!(self.lang, "backup-all-written");
@@ -286,7 +286,7 @@ pub(crate) mod samples {
     //! Fixed responses: a node with two gaps, a paused node that covers one gap, an unreachable node, and a long-unused disk.
 
     use super::*;
-    use crate::cmd::archive::holding::Holding;
+    use crate::cmd::archive::holding::RestorableTimeline;
     use crate::cmd::archive::verify::{Beside, Check, Depth};
     use crate::golden::{MOMENT, zone};
     use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Histories, Signer, Verification};
@@ -338,7 +338,7 @@ pub(crate) mod samples {
         let (zone, histories) = (zone(), Histories::of([catalog()]));
         let reader = Reader { lang, zone: &zone };
         let progress = Progress { written_files: 312, written_bytes: 96_000_000, ..Progress::default() };
-        Holding::of(&histories, &histories.all()[0])
+        RestorableTimeline::of(&histories, &histories.all()[0])
             .added_to(reader.attached(&disk(0), progress, &GetArchiveResponse::default()), &reader)
     }
 

@@ -62,7 +62,7 @@ fn understood(answer: &str, lang: Lang) -> Option<Answer> {
 
 fn both_sides(patient: &HeldPatient, lang: Lang) -> String {
     let values = |person: &Person| {
-        let birth_date = when::birth_date_told(&person.birth_date, lang);
+        let birth_date = when::format_birth_date(&person.birth_date, lang);
         [person.name.clone(), birth_date, person.cpf.clone(), person.phones.join(", ")]
     };
     let sides = values(&patient.in_source).into_iter().zip(values(&patient.in_network));

@@ -57,7 +57,7 @@ pub(super) enum Place {
     Of { old: Box<NodeStanding>, country: Option<Country>, reason: String, verdicts: Map<String, Value> },
 }
 
-struct Inviting<'a> {
+struct InvitationFlow<'a> {
     session: &'a Session,
     cluster: Cluster,
     leader: AdminNode,
@@ -83,7 +83,7 @@ pub(super) async fn run(
     let (leader, members) = leader(&cluster).await?;
     let (host, host_id) = match call.address() {
         Some(_) => (leader.clone(), members.node_id),
-        None => most_callable(&cluster, &leader).await?,
+        None => most_reachable_node(&cluster, &leader).await?,
     };
     let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
     if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
@@ -109,7 +109,7 @@ pub(super) async fn run(
     }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
-    let inviting = Inviting { session, cluster, leader, host, authority, name, place, request, answer };
+    let inviting = InvitationFlow { session, cluster, leader, host, authority, name, place, request, answer };
     let node = tokio::select! {
         node = inviting.welcome(lifetime) => node?,
         failure = inviting.keep_open() => return Err(failure),
@@ -139,7 +139,7 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
-impl Inviting<'_> {
+impl InvitationFlow<'_> {
     async fn keep_open(&self) -> Failure {
         let mut heard = Instant::now();
         loop {
@@ -290,7 +290,7 @@ impl Inviting<'_> {
 }
 
 /// Returns the node that a new server can most likely reach, and its id: the leader, unless its peers cannot call it directly.
-async fn most_callable(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
+async fn most_reachable_node(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
     let status = leader.get_status().await?;
     let wanted = best_host(&status);
     if wanted == status.node_id {

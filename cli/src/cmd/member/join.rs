@@ -102,7 +102,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         let country = args.country.choose(name.as_str(), question(session), session).await?;
         let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
         invite::run(name.clone(), place, &args.call, &authority, args.hours, session).await?;
-        return until_unsealed(|unit| unit == name.as_str(), session).await;
+        return wait_for_root_key(|unit| unit == name.as_str(), session).await;
     }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
@@ -213,7 +213,7 @@ async fn by_invitation(
     change::follow(&cluster, session, version, &keys).await?;
     keys.revoke(session).await?;
     locks.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
-    until_unsealed(|_| old.keyed, session).await
+    wait_for_root_key(|_| old.keyed, session).await
 }
 
 /// Blocks automatic unlocking of the replaced server, if it is locked.
@@ -223,7 +223,7 @@ async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure
 }
 
 /// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
-async fn until_unsealed(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
     let began = tokio::time::Instant::now();
     loop {
         let sealed = Status::merge(&status::ask(&session.admin()?.0).await).map(|status| status.sealed_units());

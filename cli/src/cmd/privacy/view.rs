@@ -12,7 +12,7 @@ use std::path::Path;
 
 /// Formats a date from the wire in the user's language.
 pub(super) fn day(lang: Lang, day: &str) -> String {
-    when::birth_date_told(day, lang)
+    when::format_birth_date(day, lang)
 }
 
 /// Returns `None` for a field's default value, such as 0 or the empty string.

@@ -83,7 +83,7 @@ impl Status {
     }
 
     /// Describes the relays. Nothing is broken, so this is only advice and does not fail `--check`.
-    pub(super) fn hubs_told(&self, lang: Lang) -> Vec<String> {
+    pub(super) fn hubs_advice(&self, lang: Lang) -> Vec<String> {
         let is_cut = self.links.values().any(|link| link.cut);
         let told = |hub: &Hub| if is_cut { say!(lang, "link-hub-during-cut", name = hub.name) } else { hub.told(lang) };
         self.hubs(&[]).iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()

@@ -46,9 +46,9 @@ impl Status {
             label_beside(&self.cluster_name, view.label),
             view.zone.second(view.now_ms, view.lang),
         );
-        let copies: Vec<_> = self.copies_told().collect();
+        let copies: Vec<_> = self.copies_notes().collect();
         let source = self.view_told();
-        let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
+        let lead = self.leadership_notes(&|at| view.zone.minute(at, view.lang));
         let said = source.iter().chain(&copies).chain(&lead).chain(&warnings);
         let staff =
             self.door.iter().filter(|door| !door.risk_accepted).flat_map(|door| door::staff_lines(door, view.lang));
@@ -56,7 +56,7 @@ impl Status {
         let footer = std::iter::once(view.lang.say(&situation))
             .chain(self.claims_table(view.lang))
             .chain(said.map(|say| view.lang.say(say)))
-            .chain(self.hubs_told(view.lang))
+            .chain(self.hubs_advice(view.lang))
             .chain(staff)
             .chain(locks)
             .collect();

@@ -85,9 +85,9 @@ impl Disk {
     fn walk(&self, folder: &Path) -> io::Result<BTreeMap<String, Entry>> {
         let (mut found, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);
         while let Some(folder) = folders.pop() {
-            for entry in if_readable(fs::read_dir(folder))?.into_iter().flatten() {
-                let Some(entry) = if_readable(entry)? else { break };
-                let (path, Some(about)) = (entry.path(), if_readable(entry.metadata())?) else { continue };
+            for entry in none_if_unreadable(fs::read_dir(folder))?.into_iter().flatten() {
+                let Some(entry) = none_if_unreadable(entry)? else { break };
+                let (path, Some(about)) = (entry.path(), none_if_unreadable(entry.metadata())?) else { continue };
                 if about.is_dir() {
                     // Skips folders such as .Trashes, @eaDir and $RECYCLE.BIN, which only their own system may be able to read.
                     let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
@@ -105,7 +105,7 @@ fn is_fat(folder: &Path) -> bool {
     Mount::of(folder).is_some_and(|mount| matches!(mount.kind.as_str(), "vfat" | "msdos" | "fuse.fusefat"))
 }
 
-fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+fn none_if_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         other => other.map(Some),
@@ -113,10 +113,10 @@ fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 }
 
 /// Treats an unreadable file as missing: a bad sector or a damaged folder loses some files, but the others may be good.
-fn if_readable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+fn none_if_unreadable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result.as_ref().err().and_then(Errno::from_io_error) {
         Some(Errno::IO | Errno::BADMSG | Errno::UCLEAN) => Ok(None),
-        _ => if_there(result),
+        _ => none_if_missing(result),
     }
 }
 
@@ -133,7 +133,7 @@ impl Files for Disk {
                 .and_then(|file| files::read_open(&file, FILE_BYTES_MAX))
             {
                 Err(error) if error.kind() == ErrorKind::InvalidData => Ok(None),
-                other => if_readable(other.map(Bytes::from)),
+                other => none_if_unreadable(other.map(Bytes::from)),
             }
         })
         .await
@@ -157,7 +157,7 @@ impl Backend for Disk {
         if let Some(written) = &mut *self.written() {
             written.remove(path);
         }
-        self.with(path, |_, path| if_there(fs::remove_file(path)).map(drop)).await
+        self.with(path, |_, path| none_if_missing(fs::remove_file(path)).map(drop)).await
     }
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const UNNAMED_DAYS_MIN: u32 = 2 * KEPT_DAYS_MIN;
 const FILE: &str = "chunks/unnamed.json";
 /// A marker file that exists while chunks are deleted. Writing it syncs the folder of lists, so no deleted list comes back.
-const AT_WORK: &str = "chunks/lists/forgetting";
+const DELETION_MARKER: &str = "chunks/lists/forgetting";
 /// The number of unreferenced chunks that fit into one file. Further chunks are recorded after these are deleted.
 const UNNAMED_MAX: usize = 90_000;
 
@@ -28,14 +28,14 @@ type ChunkId = [u8; 32];
 
 /// The content of [`FILE`], which stores it together with its SHA-256.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Unnamed {
+struct UnreferencedChunks {
     /// The `until_ms` of the newest head when this record was written. Early releases wrote heads without updating the record.
     until_ms: i64,
     /// Since when each chunk has been unreferenced, by its id in hexadecimal.
     since_ms: BTreeMap<String, i64>,
 }
 
-impl Unnamed {
+impl UnreferencedChunks {
     fn digest(&self) -> String {
         HEXLOWER.encode(&sha256(serde_json::json!(self).to_string().as_bytes()))
     }
@@ -63,13 +63,13 @@ pub(super) async fn note_unnamed(
     named: &BTreeSet<ChunkId>,
     now_ms: i64,
 ) -> Result<(), Error> {
-    let (before, until_ms) = (Unnamed::read(place).await?, newest_ms(catalogs));
+    let (before, until_ms) = (UnreferencedChunks::read(place).await?, newest_ms(catalogs));
     let ids = chunk_files(place).await?.into_keys().filter(|id| !named.contains(id)).map(|id| HEXLOWER.encode(&id));
     let mut unnamed =
         Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
     unnamed.sort_unstable();
     let since_ms = unnamed.into_iter().take(UNNAMED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
-    let unnamed = Unnamed { until_ms, since_ms };
+    let unnamed = UnreferencedChunks { until_ms, since_ms };
     if unnamed == before || (unnamed.since_ms.is_empty() && before.since_ms.is_empty()) {
         return Ok(());
     }
@@ -117,7 +117,7 @@ impl Forgetting {
             return Err(unfit(Unfit::NeverForgets));
         }
         let lock = place.backend.claim().await?;
-        let (survey, unnamed) = (Survey::of(&place).await?, Unnamed::read(&place).await?);
+        let (survey, unnamed) = (Survey::of(&place).await?, UnreferencedChunks::read(&place).await?);
         let earliest_ms = earliest_ms(&place, &survey).await?;
         // A damaged copy is refused, because lowering its chunk counts would hide a lost list.
         if let Some(path) = super::verify(&place, super::Recheck::Names, &|_, _| ()).await?.damaged.pop() {
@@ -180,12 +180,12 @@ impl Forgetting {
                 place.remove(&path).await?;
             }
         }
-        place.write(AT_WORK, bytes::Bytes::new()).await?;
+        place.write(DELETION_MARKER, bytes::Bytes::new()).await?;
         for id in dead {
             place.remove(&chunk_path(id)).await?;
             on_chunk();
         }
-        place.remove(AT_WORK).await
+        place.remove(DELETION_MARKER).await
     }
 }
 

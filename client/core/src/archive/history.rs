@@ -59,11 +59,11 @@ impl History {
         let theirs = &catalog.head.grant;
         let mut grants = self.catalogs.iter().map(|ours| &ours.head.grant);
         let has_other_node = grants.any(|ours| ours.node == theirs.node && ours.node_key != theirs.node_key);
-        !self.is_named && has_other_node || !self.has_times_of(catalog)
+        !self.is_named && has_other_node || !self.has_consistent_times(catalog)
     }
 
     /// Cluster time never goes back, so within one history a later entry never has an earlier time.
-    fn has_times_of(&self, catalog: &Catalog) -> bool {
+    fn has_consistent_times(&self, catalog: &Catalog) -> bool {
         let mut points: Vec<_> = self.files().chain(catalog.history_files()).collect();
         points.sort_unstable_by_key(|file| (file.last, Reverse(file.time_ms)));
         points.is_sorted_by_key(|file| file.time_ms)

@@ -27,7 +27,7 @@ impl Survey {
     /// The place cannot be read.
     pub async fn of(place: &Place) -> Result<Self, Error> {
         let mut entries = place.list("archive").await?;
-        entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| is_of_a_series(path)));
+        entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| belongs_to_series(path)));
         let mut survey = Self::default();
         let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
         for (series, path) in heads.into_iter().rev() {
@@ -52,7 +52,7 @@ impl Survey {
 pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
         || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
-        || split_series(path).is_some_and(|(_, within)| is_of_a_series(within))
+        || split_series(path).is_some_and(|(_, within)| belongs_to_series(within))
 }
 
 /// Splits a path into the folder of its series and the path within the series.
@@ -71,7 +71,7 @@ pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
 }
 
 /// Temporary files of interrupted writes count too, so that pruning deletes them.
-fn is_of_a_series(path: &str) -> bool {
+fn belongs_to_series(path: &str) -> bool {
     let path = path.strip_suffix(".new").unwrap_or(path);
     let index = path.strip_prefix(SPARE).unwrap_or(path);
     FileName::parse(path).is_some()

@@ -95,17 +95,17 @@ fn named(path: &str) -> String {
 }
 
 /// A disk that fails for good after some writes.
-struct Dying(Place, AtomicI64);
+struct FailingDisk(Place, AtomicI64);
 
 #[tonic::async_trait]
-impl Files for Dying {
+impl Files for FailingDisk {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
         self.0.read(path).await
     }
 }
 
 #[tonic::async_trait]
-impl Backend for Dying {
+impl Backend for FailingDisk {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         if self.1.fetch_sub(1, Ordering::Relaxed) <= 0 {
             return Err(Error::Unfit { place: String::new(), why: Unfit::Unplugged });
@@ -133,7 +133,7 @@ async fn disk_unplugged_at_any_step_holds_the_old_or_the_new_archive() {
     for writes in 0.. {
         let (_directory, place) = disk_with(&old).await;
         let mut dying = place.clone();
-        dying.backend = Arc::new(Dying(place.clone(), writes.into()));
+        dying.backend = Arc::new(FailingDisk(place.clone(), writes.into()));
         let is_done = attach(&dying, &new, Recheck::Names, 0).await.is_ok();
         let found = check(&place).await;
         assert!(found.damaged.is_empty(), "after {writes} writes: {:?}", found.damaged);
@@ -355,7 +355,7 @@ async fn disk_unplugged_during_chunk_deletion_stays_valid_and_finishes_later() {
     for writes in 0.. {
         let (_directory, place) = disk_after(&[(3, 5), (3, 6), (68, 69), (68, 71)], 40).await;
         let mut dying = place.clone();
-        dying.backend = Arc::new(Dying(place.clone(), writes.into()));
+        dying.backend = Arc::new(FailingDisk(place.clone(), writes.into()));
         let is_done = Forgetting::plan(dying, i64::MAX).await.unwrap().carry_out(&|| ()).await.is_ok();
         assert_eq!(check(&place).await.damaged, [""; 0], "after {writes} writes");
         let rest = Forgetting::plan(place.clone(), i64::MAX).await.unwrap();

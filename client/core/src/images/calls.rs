@@ -40,8 +40,8 @@ impl Cluster {
                 let answer = answer.response_to::<v1::BeginUploadRequest>();
                 (answer.outcome, answer.upload)
             };
-            let begun = self.write_telling(&header, limited(request.clone()), split).await;
-            if is_new && let Some(next) = self.redated_after(&header, &begun) {
+            let begun = self.write_with_response(&header, limited(request.clone()), split).await;
+            if is_new && let Some(next) = self.redated_if_refused(&header, &begun) {
                 request.header = Some(next);
                 return self.begin_upload(request).await;
             }
@@ -57,7 +57,7 @@ impl Cluster {
     pub fn upload_status(&self, upload_id: Id) -> BoxFuture<'_, Result<v1::Upload, Error>> {
         Box::pin(async move {
             let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
-            let response = self.patient_read(STATUS_TIME_MAX, request).await?;
+            let response = self.read_with_attempt_timeout(STATUS_TIME_MAX, request).await?;
             response.upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))
         })
     }
@@ -71,7 +71,7 @@ impl Cluster {
             let header = self.new_header()?;
             let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
             let split = |answer: Decoded| (answer.response_to::<v1::AbandonUploadRequest>().outcome, ());
-            Ok(self.write_telling(&header, limited(request), split).await?.0)
+            Ok(self.write_with_response(&header, limited(request), split).await?.0)
         })
     }
 
@@ -83,11 +83,11 @@ impl Cluster {
         &self,
         request: v1::VerifyImageRequest,
     ) -> BoxFuture<'_, Result<v1::VerifyImageResponse, Error>> {
-        Box::pin(self.patient_read(VERIFY_TIME_MAX, request))
+        Box::pin(self.read_with_attempt_timeout(VERIFY_TIME_MAX, request))
     }
 
     /// Runs a read with its own timeout for each attempt.
-    async fn patient_read<R: Unary>(&self, attempt: Duration, request: R) -> Result<R::Response, Error> {
+    async fn read_with_attempt_timeout<R: Unary>(&self, attempt: Duration, request: R) -> Result<R::Response, Error> {
         let policy = retry::RetryPolicy { attempt_timeout: attempt, ..self.policy().clone() };
         let until = Instant::now() + self.policy().read_deadline.max(attempt);
         Ok(self.with_policy(policy).retry(Intent::Read, until, limited(request)).await?.message.response_to::<R>())

@@ -8,7 +8,7 @@
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{Reading, digest};
 use super::teller::Teller;
-use super::uploader::{Described, Uploader};
+use super::uploader::{FileDescription, Uploader};
 use super::{CHUNK_BYTES, provisional_request_id};
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -31,7 +31,7 @@ impl Cluster {
     /// Uploads a file, or puts it into the outbox. Boxed, so that the upload is compiled here and not in each caller.
     pub(super) fn put<'a>(
         &'a self,
-        file: Described,
+        file: FileDescription,
         source: Reading,
         options: &'a PutOptions,
         teller: Teller,
@@ -41,7 +41,7 @@ impl Cluster {
 
     async fn upload_or_keep(
         &self,
-        file: Described,
+        file: FileDescription,
         source: Reading,
         options: &PutOptions,
         teller: &Teller,

@@ -3,7 +3,7 @@
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{ImageSource, Reading};
 use super::teller::telling;
-use super::uploader::Described;
+use super::uploader::FileDescription;
 use super::{IMAGE_BYTES_MAX, guess, upload_id};
 use crate::connect::Cluster;
 use crate::id::Id;
@@ -114,7 +114,7 @@ impl Cluster {
             document: options.document.clone(),
             ..Default::default()
         };
-        let file = Described { id: image.image_id, first_upload: image.upload_id, description };
+        let file = FileDescription { id: image.image_id, first_upload: image.upload_id, description };
         telling(tell, |teller| self.put(file, source, options, teller)).await
     }
 
@@ -145,7 +145,7 @@ impl Cluster {
             document: options.document.clone(),
             ..Default::default()
         };
-        let file = Described { id: document.id, first_upload: upload_id(document.id), description };
+        let file = FileDescription { id: document.id, first_upload: upload_id(document.id), description };
         telling(tell, |teller| self.put(file, source, options, teller)).await
     }
 }

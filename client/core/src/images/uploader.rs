@@ -55,7 +55,7 @@ const CODES_RESUME: [u32; 5] =
 
 /// A file as its sender describes it.
 #[derive(Clone)]
-pub(super) struct Described {
+pub(super) struct FileDescription {
     pub(super) id: Id,
     pub(super) first_upload: Id,
     /// The request without ids, size and digest, which the uploader fills in.
@@ -75,7 +75,7 @@ enum Step {
 pub(super) struct Uploader<'a> {
     cluster: Cluster,
     parent: &'a Cluster,
-    file: Described,
+    file: FileDescription,
     source: Reading,
     upload: Id,
     options: &'a PutOptions,
@@ -96,7 +96,7 @@ pub(super) struct Uploader<'a> {
 impl<'a> Uploader<'a> {
     pub(super) fn new(
         parent: &'a Cluster,
-        file: Described,
+        file: FileDescription,
         source: Reading,
         options: &'a PutOptions,
         teller: &'a Teller,
@@ -127,7 +127,7 @@ impl<'a> Uploader<'a> {
             self.next = self.source.chunk_count();
         } else {
             if self.source.bytes() <= ONE_CALL_BYTES_MAX
-                && let Some(put) = self.in_one_call().await.map_err(|error| self.doubted(error))?
+                && let Some(put) = self.upload_in_one_call().await.map_err(|error| self.doubted(error))?
             {
                 return Ok(put);
             }
@@ -336,7 +336,7 @@ impl<'a> Uploader<'a> {
     }
 
     /// Uploads the whole file in one call. Returns `None` if the resumable upload has to take over.
-    async fn in_one_call(&mut self) -> Result<Option<v1::ImageCommitted>, PutError> {
+    async fn upload_in_one_call(&mut self) -> Result<Option<v1::ImageCommitted>, PutError> {
         let at = self.cluster.current();
         let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
         let (tx, rx) = mpsc::channel(AHEAD);
@@ -371,7 +371,7 @@ impl<'a> Uploader<'a> {
             }
         };
         let begun = written(answer.begun, request_id, 1);
-        if self.cluster.redated_after(&header, &begun).is_some() {
+        if self.cluster.redated_if_refused(&header, &begun).is_some() {
             // The resumable upload takes over, with deadlines that are corrected by the cluster's clock.
             return Ok(None);
         }

@@ -401,7 +401,7 @@ impl Authority {
         if key.try_exists().map_err(Error::read(&key))? {
             return Err(Error::AlreadyExists { path: key });
         }
-        self.prepare_over(request, into, name, now)
+        self.prepare_overwriting(request, into, name, now)
     }
 
     /// Returns every issued certificate, oldest first, except those that expired long ago.
@@ -441,7 +441,7 @@ impl Authority {
         if when == RenewWhen::Due && unix_seconds(now) < due_at {
             return Ok(Renewal::NotDue { due_at });
         }
-        self.prepare_over(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
+        self.prepare_overwriting(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
     /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::switch_root`], because peers
@@ -534,7 +534,13 @@ impl Authority {
         })
     }
 
-    fn prepare_over(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Unwritten, Error> {
+    fn prepare_overwriting(
+        &self,
+        request: &Request,
+        into: &Path,
+        name: &Slug,
+        now: SystemTime,
+    ) -> Result<Unwritten, Error> {
         let leaf = self.plan(request, now)?;
         let signed = self.sign(&leaf, &request.terms.marks)?;
         let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);

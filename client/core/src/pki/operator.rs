@@ -49,7 +49,7 @@ impl OperatorAccess<'_> {
         super::check_file_name(&self.name)?;
         let issue = |terms| {
             let request = Request { terms, ..Request::of_operator(cluster, &self.name) };
-            authority.prepare_over(&request, &directory, &self.name, SystemTime::now())?.write()
+            authority.prepare_overwriting(&request, &directory, &self.name, SystemTime::now())?.write()
         };
         issue(Terms::default())?;
         let files = CredentialsPaths::in_directory(Path::new(cluster.as_str()), self.name.as_str());
@@ -81,6 +81,6 @@ impl Authority {
     /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
     pub fn prepare_operator(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<Unwritten, Error> {
         super::check_file_name(name)?;
-        self.prepare_over(&Request::of_operator(self.cluster(), name), directory, name, now)
+        self.prepare_overwriting(&Request::of_operator(self.cluster(), name), directory, name, now)
     }
 }

@@ -69,7 +69,7 @@ impl AdminNode {
 
     /// Lists the copies of some objects, as their holders report them to this node.
     pub fn list_copies(&self, request: v1::ListCopiesRequest) -> BoxFuture<'_, Result<v1::ListCopiesResponse, Error>> {
-        self.once_untimed(request, COPIES_TIMEOUT)
+        self.call_once_without_deadline(request, COPIES_TIMEOUT)
     }
 }
 

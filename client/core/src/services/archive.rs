@@ -19,7 +19,7 @@ use tonic::{Code, Status};
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// Timeout for calls that a node answers from memory.
-const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
+const LOCAL_READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for calls for which a node asks the leader first.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
 /// Timeout for one piece of a file. It exceeds the time for which a node may queue a piece on a rate-limited link.
@@ -28,7 +28,7 @@ const PIECE_BYTES: usize = 256 << 10;
 
 admin_calls! {
     /// Returns the state of this node's archive, and the backup copies that the cluster knows.
-    get_archive(GetArchiveRequest) -> GetArchiveResponse, LOOK_TIMEOUT;
+    get_archive(GetArchiveRequest) -> GetArchiveResponse, LOCAL_READ_TIMEOUT;
     /// Makes the node archive everything up to now.
     flush_archive(FlushArchiveRequest) -> FlushArchiveResponse, ORDER_TIMEOUT;
     /// Lists the chunks of one page of images.
@@ -46,11 +46,11 @@ admin_calls! {
     /// Records that a backup failed, or that a disk was plugged in or unplugged.
     note_copy_event(NoteCopyEventRequest) -> NoteCopyEventResponse, ORDER_TIMEOUT;
     /// Sets the status of the backup disk that the unit's web app shows.
-    show_disk(ShowDiskRequest) -> ShowDiskResponse, LOOK_TIMEOUT;
+    show_disk(ShowDiskRequest) -> ShowDiskResponse, LOCAL_READ_TIMEOUT;
     /// Begins a drill on this node.
     start_drill(StartDrillRequest) -> StartDrillResponse, ORDER_TIMEOUT;
     /// The newest drills, and when each scenario is due.
-    list_drills(ListDrillsRequest) -> ListDrillsResponse, LOOK_TIMEOUT;
+    list_drills(ListDrillsRequest) -> ListDrillsResponse, LOCAL_READ_TIMEOUT;
     /// The signed report of a drill.
     get_drill_report(GetDrillReportRequest) -> GetDrillReportResponse, ORDER_TIMEOUT;
 }

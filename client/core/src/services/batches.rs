@@ -33,7 +33,7 @@ impl Cluster {
                 decided(request_id, answered).map(|(written, ())| written)
             };
             let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
-            let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_after(&header, first));
+            let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_if_refused(&header, first));
             let Some(next) = next else { return Ok(answers) };
             // The retry carries its own header, so it is not redated and sent a third time.
             request.header = Some(next);

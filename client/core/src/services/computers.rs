@@ -70,7 +70,7 @@ impl Cluster {
             let answer = answer.response_to::<v1::CollectSecretsRequest>();
             (answer.outcome, answer.secrets)
         };
-        let (_, secrets) = self.write_telling(&header, Call::new(request), split).await?;
+        let (_, secrets) = self.write_with_response(&header, Call::new(request), split).await?;
         secrets.ok_or(Error::Protocol(Phrase("client-secrets-missing").local()))
     }
 

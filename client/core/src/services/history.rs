@@ -71,7 +71,7 @@ impl Cluster {
                 if is_whole(&plan) {
                     return Ok(plan);
                 }
-                self.go_on_after(&broken, until).await?;
+                self.fail_over_after_broken_stream(&broken, until).await?;
             }
         })
     }
@@ -114,12 +114,12 @@ impl Cluster {
             if is_whole(&left) {
                 return Ok(left);
             }
-            self.go_on_after(&broken, until).await?;
+            self.fail_over_after_broken_stream(&broken, until).await?;
         }
     }
 
     /// Fails over after a broken stream, unless a retry is useless or the deadline has passed.
-    async fn go_on_after(&self, broken: &Status, until: Instant) -> Result<(), Error> {
+    async fn fail_over_after_broken_stream(&self, broken: &Status, until: Instant) -> Result<(), Error> {
         let at = self.current();
         // `Aborted` means that the plan has changed.
         if Error::is_final(broken.code()) || broken.code() == Code::Aborted || Instant::now() >= until {

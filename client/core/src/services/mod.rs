@@ -123,7 +123,7 @@ impl Cluster {
         Box::pin(async move {
             let call = &call;
             let write = |header: v1::RequestHeader| async move {
-                let told = self.write_telling(&header, call(header.clone()), |answer| (outcome(answer), ()));
+                let told = self.write_with_response(&header, call(header.clone()), |answer| (outcome(answer), ()));
                 Ok(told.await?.0)
             };
             match given {
@@ -134,7 +134,7 @@ impl Cluster {
     }
 
     /// Runs a write with `header`, for a response that carries more than the outcome.
-    pub(crate) async fn write_telling<T>(
+    pub(crate) async fn write_with_response<T>(
         &self,
         header: &v1::RequestHeader,
         call: Call,
@@ -153,7 +153,7 @@ impl Cluster {
     {
         let header = self.new_header()?;
         let written = write(header.clone()).await;
-        match self.redated_after(&header, &written) {
+        match self.redated_if_refused(&header, &written) {
             Some(next) => write(next).await,
             None => written,
         }

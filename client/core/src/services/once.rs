@@ -45,7 +45,7 @@ impl AdminNode {
     }
 
     /// Makes one call without retries, and does not send the timeout to the node.
-    pub(super) fn once_untimed<R: Unary>(
+    pub(super) fn call_once_without_deadline<R: Unary>(
         &self,
         request: R,
         timeout: Duration,

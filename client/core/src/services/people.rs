@@ -126,7 +126,7 @@ impl Cluster {
             let answer = answer.response_to::<v1::SignInRequest>();
             (answer.outcome, answer.token)
         };
-        Ok(self.write_telling(&header, Call::new(request), split).await?.1)
+        Ok(self.write_with_response(&header, Call::new(request), split).await?.1)
     }
 
     /// Fetches all pages of one patient's audit trail.

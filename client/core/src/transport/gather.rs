@@ -19,7 +19,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// The buffer holds at most one TLS record. Larger writes bypass the buffer without a copy.
 const BYTES_MAX: usize = 16 * 1024;
 /// A flush is deferred at most this many times in a row: for the headers, the body, the end, and once more.
-const PUT_OFF_MAX: u32 = 4;
+const DEFERRED_FLUSHES_MAX: u32 = 4;
 
 /// Wraps a stream and combines its small writes into few large ones.
 pub struct Gathered<S> {
@@ -103,7 +103,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Gathered<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if std::mem::take(&mut self.is_fresh) && self.put_off < PUT_OFF_MAX {
+        if std::mem::take(&mut self.is_fresh) && self.put_off < DEFERRED_FLUSHES_MAX {
             self.put_off += 1;
             cx.waker().wake_by_ref();
             return Poll::Ready(Ok(()));
@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn a_flush_is_not_put_off_for_ever() {
         let mut line = heard();
-        for _ in 0..=PUT_OFF_MAX {
+        for _ in 0..=DEFERRED_FLUSHES_MAX {
             write(&mut line, b"more");
             flush(&mut line);
         }

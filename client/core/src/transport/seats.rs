@@ -41,7 +41,7 @@ impl Seats {
         self.taken.retain(|seat| !seat.task.is_finished());
         self.taken.push(seat);
         if self.taken.len() > self.count_max
-            && let Some(at) = self.least_deserving()
+            && let Some(at) = self.eviction_candidate()
         {
             let task = self.taken.remove(at).task;
             task.abort();
@@ -50,7 +50,7 @@ impl Seats {
         }
     }
 
-    fn least_deserving(&self) -> Option<usize> {
+    fn eviction_candidate(&self) -> Option<usize> {
         let mut held = HashMap::<IpAddr, usize>::new();
         for seat in &self.taken {
             *held.entry(seat.source).or_default() += 1;

@@ -50,7 +50,7 @@ pub(crate) const CALLED_OFF: &[&str] = &[
 ];
 /// Other words about a booking's status. Like `CALLED_OFF`, they end a name.
 #[rustfmt::skip]
-const OTHER_NEWS: &[&str] = &[
+const OTHER_STATUS_WORDS: &[&str] = &[
     "nao", "quase", "remarcou", "remarcado", "remarcada", "reagendou", "reagendado", "reagendada", "confirmou", "confirmado",
     "confirmada",
 ];
@@ -181,7 +181,7 @@ fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
 pub(super) fn is_of_name(word: &str) -> bool {
     let is_word =
         word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
-    let lists = [SERVICES, REMARKS, CALLED_OFF, OTHER_NEWS, &["com", "para", "with", "for"]];
+    let lists = [SERVICES, REMARKS, CALLED_OFF, OTHER_STATUS_WORDS, &["com", "para", "with", "for"]];
     is_word && word.starts_with(char::is_alphabetic) && !lists.iter().any(|list| is_in(list, word))
 }
 

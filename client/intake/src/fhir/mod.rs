@@ -55,12 +55,12 @@ pub(crate) struct Reader {
 }
 
 /// Limits on `called`: keys in all files, and patients per key. Some programs use the same `fullUrl` in every Bundle.
-const CALLED_MAX: usize = 500_000;
+const FULL_URL_IDS_MAX: usize = 500_000;
 const NAMESAKES_MAX: usize = 32;
 
 /// The result of the first pass over a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Surveyed {
+pub(crate) struct FhirSurvey {
     /// The number of resources, which is 0 if the file is not FHIR.
     pub(crate) resources: u32,
     /// The number of resources that are skipped because they concern no patient.
@@ -76,11 +76,11 @@ impl Reader {
         standard: Option<Phase>,
         text: &mut dyn BufRead,
         sink: Sink<'_>,
-    ) -> io::Result<Surveyed> {
-        let mut surveyed = Surveyed::default();
+    ) -> io::Result<FhirSurvey> {
+        let mut surveyed = FhirSurvey::default();
         each_resource(part, standard, text, sink, &mut |resource, place, sink| {
             self.index.remember(resource);
-            self.remember_call(part, resource);
+            self.remember_full_url_id(part, resource);
             surveyed.resources = surveyed.resources.saturating_add(1);
             if is_passed_over(resource) {
                 surveyed.passed_over = surveyed.passed_over.saturating_add(1);
@@ -109,10 +109,10 @@ impl Reader {
         })
     }
 
-    fn remember_call(&mut self, part: u32, resource: &Resource<'_>) {
+    fn remember_full_url_id(&mut self, part: u32, resource: &Resource<'_>) {
         if let ("Patient", Some(call)) = (resource.kind.as_ref(), referenced_id(resource.full_url, "Patient"))
             && let Some(id) = resource.id().ok().filter(|id| id != call && is_fhir_id(call))
-            && self.called.len() < CALLED_MAX
+            && self.called.len() < FULL_URL_IDS_MAX
         {
             let ids = self.called.entry((part, call.to_owned())).or_default();
             ids.extend((ids.len() < NAMESAKES_MAX).then_some(id));

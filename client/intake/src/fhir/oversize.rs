@@ -14,7 +14,7 @@ const DEPTH_MAX: usize = 8;
 const FILES_MAX: usize = 64;
 
 /// A resource's document, cut to the size limit, and the files that were taken out of it.
-pub(super) struct Fitted {
+pub(super) struct FittedDocument {
     pub(super) document: Bytes,
     pub(super) files: Vec<InnerFile>,
     /// The document lacks its largest members, and the only file is the whole resource.
@@ -26,18 +26,18 @@ pub(super) struct InnerFile {
     bytes: Bytes,
 }
 
-pub(super) fn fit(resource: &Resource<'_>, bytes_max: usize) -> Fitted {
+pub(super) fn fit(resource: &Resource<'_>, bytes_max: usize) -> FittedDocument {
     let whole = resource.document();
     if whole.len() <= bytes_max {
-        return Fitted { document: whole, files: Vec::new(), is_abridged: false };
+        return FittedDocument { document: whole, files: Vec::new(), is_abridged: false };
     }
     let mut files = Vec::new();
     let document = compact(object_without_files(&resource.fields, 0, &mut files).as_bytes());
     if document.len() <= bytes_max {
-        return Fitted { document: document.into(), files, is_abridged: false };
+        return FittedDocument { document: document.into(), files, is_abridged: false };
     }
     let files = vec![InnerFile { name: format!("{}.json", resource.kind), bytes: whole }];
-    Fitted { document: abridged(&resource.fields, bytes_max), files, is_abridged: true }
+    FittedDocument { document: abridged(&resource.fields, bytes_max), files, is_abridged: true }
 }
 
 fn object_without_files(fields: &Object<'_>, depth: usize, files: &mut Vec<InnerFile>) -> String {

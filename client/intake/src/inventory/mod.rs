@@ -75,7 +75,7 @@ pub(crate) struct Inventory<'a> {
 }
 
 /// The file on the disk that is being unpacked.
-struct Outermost {
+struct OutermostArchive {
     modified_ms: i64,
     /// The remaining budget for the file's expanded bytes.
     bytes_left: u64,
@@ -98,7 +98,7 @@ impl<'a> Inventory<'a> {
 
     fn add_outermost(&mut self, address: Address, source: Source, stamp: &Stamp) -> Result<(), OpenError> {
         let bytes_left = self.limits.allowance(source.bytes());
-        self.add(address, source, &mut Outermost { modified_ms: stamp.modified_ms(), bytes_left }, 0)
+        self.add(address, source, &mut OutermostArchive { modified_ms: stamp.modified_ms(), bytes_left }, 0)
     }
 
     /// Lists a file that lies inside `nesting` archives, and its members if it is an archive itself.
@@ -106,7 +106,7 @@ impl<'a> Inventory<'a> {
         &mut self,
         address: Address,
         mut source: Source,
-        outer: &mut Outermost,
+        outer: &mut OutermostArchive,
         nesting: u8,
     ) -> Result<(), OpenError> {
         let mut members = Vec::new();
@@ -132,7 +132,7 @@ impl<'a> Inventory<'a> {
     fn look_into(
         &mut self,
         source: &mut Source,
-        outer: &mut Outermost,
+        outer: &mut OutermostArchive,
         nesting: u8,
         members: &mut Vec<archive::Member>,
     ) -> Result<Shape, Fault> {

@@ -97,7 +97,7 @@ pub enum CorrectionsFault {
 }
 
 /// A fault, and its byte range in the file.
-type Located = (CorrectionsFault, Range<usize>);
+type FaultWithSpan = (CorrectionsFault, Range<usize>);
 
 impl Corrections {
     /// Reads a file of corrections.
@@ -112,7 +112,7 @@ impl Corrections {
         })
     }
 
-    fn read(text: &str) -> Result<Self, Located> {
+    fn read(text: &str) -> Result<Self, FaultWithSpan> {
         let file =
             DeTable::parse(text).map_err(|error| (CorrectionsFault::Syntax, error.span().unwrap_or_default()))?;
         let mut corrections = Self::default();
@@ -277,7 +277,7 @@ impl Section {
         self.statuses.get(word).copied()
     }
 
-    fn set(&mut self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<(), Located> {
+    fn set(&mut self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<(), FaultWithSpan> {
         let word = word_of(value);
         match (key(name).as_str(), value.get_ref().as_table()) {
             ("tipo" | "kind", None) if word == "ignorar" || word == "ignore" => self.is_ignored = true,
@@ -322,7 +322,7 @@ impl Section {
     }
 }
 
-fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, Located> {
+fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, FaultWithSpan> {
     match word_of(value).as_str() {
         "importar" | "import" => Ok(MarkAnswer::Import),
         "ignorar" | "ignore" => Ok(MarkAnswer::Ignore),

@@ -46,13 +46,14 @@ pub(super) enum Suspicion {
 
 /// Marks the columns whose titles raise a doubt. Rivals are marked already.
 pub(super) fn suspect(kind: TableKind, headings: &mut [Heading]) {
-    let has_allergies = headings.iter().any(|heading| heading.meaning_when_asked(kind) == Some(Meaning::Allergies));
+    let has_allergies =
+        headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(Meaning::Allergies));
     let mut follows_allergy = false;
     for heading in headings.iter_mut().filter(|heading| !heading.is_ours) {
         let is_follow_up = follows_allergy && FOLLOW_UPS.iter().any(|start| heading.key.starts_with(start));
         let is_reaction = has_allergies && REACTIONS.contains(&heading.key.as_str());
         let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
-        let suspicion = match heading.meaning_when_asked(kind) {
+        let suspicion = match heading.meaning_before_allergy_answer(kind) {
             _ if kind == TableKind::Practitioners => None,
             None | Some(Meaning::Administrative | Meaning::Text) if is_allergy => Some(Suspicion::Allergy),
             Some(_) => None,
@@ -70,13 +71,13 @@ pub(super) fn suspect(kind: TableKind, headings: &mut [Heading]) {
 pub(super) fn suspect_by_name(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
     use Meaning::{Allergies, Remarks, Service, Text, Title};
     if values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default())
-        && !headings.iter().any(|it| it.meaning_when_asked(kind) == Some(Allergies))
+        && !headings.iter().any(|it| it.meaning_before_allergy_answer(kind) == Some(Allergies))
     {
         for heading in headings
             .iter_mut()
             .filter(|it| !matches!(it.suspicion, Some(Suspicion::Rival(_) | Suspicion::Cancellation)))
         {
-            if matches!(heading.meaning_when_asked(kind), None | Some(Text | Title | Service | Remarks)) {
+            if matches!(heading.meaning_before_allergy_answer(kind), None | Some(Text | Title | Service | Remarks)) {
                 heading.suspicion = Some(Suspicion::InAllergyTable);
             }
         }

@@ -65,7 +65,7 @@ impl Heading {
 
     /// Returns the meaning, or `None` if only a correction made this an allergy column. A row's question must stay the same after
     /// that answer, so that the importer finds the question again and clears it.
-    pub(super) fn meaning_when_asked(&self, kind: TableKind) -> Option<Meaning> {
+    pub(super) fn meaning_before_allergy_answer(&self, kind: TableKind) -> Option<Meaning> {
         let is_listed = || titles::sense(&self.title, kind).is_some_and(|it| it.meaning == Meaning::Allergies);
         self.meaning().filter(|meaning| *meaning != Meaning::Allergies || !self.is_corrected || is_listed())
     }
@@ -147,9 +147,9 @@ impl Matching {
             heading.sense = sense_of(heading, &values_at(at, samples), kind);
         }
         match kind {
-            TableKind::Files => matching.tell_file_name_from_patient(),
+            TableKind::Files => matching.match_file_name_column(),
             TableKind::Patients if is_address_book(headings) => matching.add_contacts(),
-            TableKind::Agenda if is_calendar(headings) => matching.tell_title_from_description(),
+            TableKind::Agenda if is_calendar(headings) => matching.match_calendar_columns(),
             _ => {}
         }
         matching.correct(kind, corrections);
@@ -190,7 +190,7 @@ impl Matching {
     }
 
     /// Beside a column that names the patient, a column titled just "name" holds the file name.
-    fn tell_file_name_from_patient(&mut self) {
+    fn match_file_name_column(&mut self) {
         let is_patients = |heading: &Heading| {
             matches!(heading.meaning(), Some(Meaning::PatientId | Meaning::Name))
                 && titles::names_patient(&heading.title)
@@ -209,7 +209,7 @@ impl Matching {
         }
     }
 
-    fn tell_title_from_description(&mut self) {
+    fn match_calendar_columns(&mut self) {
         for heading in &mut self.headings {
             let meaning = match heading.key.as_str() {
                 "assunto" | "subject" => Meaning::Title,

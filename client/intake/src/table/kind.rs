@@ -113,7 +113,7 @@ pub(super) fn of(
     } else if evidence.shows_agenda() {
         Ok(TableKind::Agenda)
     } else if evidence.shows_trade() {
-        Err(if evidence.is_surely_no_chart() { Fault::NoClinicalData } else { Fault::UnknownTable })
+        Err(if evidence.is_surely_not_clinical() { Fault::NoClinicalData } else { Fault::UnknownTable })
     } else if practitioners.has(Name) && evidence.shows_practitioners() {
         Ok(TableKind::Practitioners)
     } else if evidence.shows_records() {
@@ -207,7 +207,7 @@ impl Evidence<'_> {
     }
 
     /// Whether a table of finances or stock can be skipped without a question. A table that may name patients cannot.
-    fn is_surely_no_chart(&self) -> bool {
+    fn is_surely_not_clinical(&self) -> bool {
         let is_person = |cell: &str| {
             let has_name = || cell.trim().contains(' ') && cell.split(' ').take(4).any(crate::folders::is_common_name);
             has_name() || (cell.contains('-') && values::cpf(cell).is_ok_and(|cpf| !cpf.is_empty()))

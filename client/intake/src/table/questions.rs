@@ -2,7 +2,7 @@
 
 use super::doubts::{self, Suspicion};
 use super::rows::Row;
-use super::shapes::{Census, Shape};
+use super::shapes::{ColumnStats, Shape};
 use super::titles;
 use super::{Table, agenda, cells};
 use crate::fault::Fault;
@@ -52,7 +52,7 @@ pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
 }
 
 /// Asks about each kept column whose values may change what a row means, unless a row has asked about it already.
-pub(super) fn add_shapes(questions: &mut Questions, table: &mut Table, columns: &[Census]) {
+pub(super) fn add_shapes(questions: &mut Questions, table: &mut Table, columns: &[ColumnStats]) {
     let is_about_patients = matches!(table.kind, TableKind::Patients | TableKind::Agenda | TableKind::Records);
     for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
         let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_ours;
@@ -94,7 +94,7 @@ fn value(table: &Table, row: &Row, meaning: Meaning) -> Option<String> {
 
 /// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
 #[derive(Default)]
-pub(super) struct Habits {
+pub(super) struct ColumnConventions {
     /// The patient and the time of the first row with each id, and the id of each patient's first row.
     first_rows: HashMap<String, (String, String)>,
     ids: HashMap<String, String>,
@@ -104,7 +104,7 @@ pub(super) struct Habits {
     has_f: bool,
 }
 
-impl Habits {
+impl ColumnConventions {
     pub(super) fn add(&mut self, table: &Table, row: &Row) {
         let sex = value(table, row, Meaning::Sex).unwrap_or_default();
         self.has_h |= sex.eq_ignore_ascii_case("h");

@@ -37,7 +37,7 @@ pub(super) enum Shape {
 
 /// Counts the values of one column.
 #[derive(Clone, Default)]
-pub(super) struct Census {
+pub(super) struct ColumnStats {
     pub(super) samples: Vec<String>,
     rows: u32,
     /// The number of values that are neither empty nor a no.
@@ -52,7 +52,7 @@ pub(super) struct Census {
     has_cancelled: bool,
 }
 
-impl Census {
+impl ColumnStats {
     /// Counts one cell. `is_kept` says that the column has no meaning, in which case all its rows are counted.
     pub(super) fn add(&mut self, cell: &str, is_kept: bool) {
         if !is_kept && self.filled >= JUDGED_MAX {

@@ -3,9 +3,9 @@
 use super::corrections::{Corrections, MarkAnswer, Section};
 use super::header::{self, Heading, Likeness, Matching};
 use super::numbering::Numbering;
-use super::questions::{self, Habits};
+use super::questions::{self, ColumnConventions};
 use super::rows::{Origin, Row, Rows};
-use super::shapes::Census;
+use super::shapes::ColumnStats;
 use super::{Table, agenda, charts, doubts, kind, titles};
 use crate::fault::{Fault, Problem};
 use crate::outline::{Column, Layout, Meaning, Questions, TableKind, Verdict};
@@ -132,7 +132,7 @@ fn first_rows(rows: &mut dyn Rows) -> io::Result<Vec<Row>> {
 }
 
 fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> Layout {
-    let mut columns = vec![Census::default(); headings.len()];
+    let mut columns = vec![ColumnStats::default(); headings.len()];
     first.iter().for_each(|row| count(&mut columns, headings, row));
     let is_shown = |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_ours);
     let width = headings
@@ -150,7 +150,7 @@ fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first
     }
 }
 
-fn count(columns: &mut [Census], headings: &[Heading], row: &Row) {
+fn count(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
     for (at, (census, heading)) in columns.iter_mut().zip(headings).enumerate() {
         census.add(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
     }
@@ -182,7 +182,7 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
 /// Checks all rows for a problem that makes the whole table unreadable. Also records the table's questions and conventions, and
 /// widens the table to include a sheet's untitled columns.
 fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions) -> io::Result<Option<(Problem, u32)>> {
-    let (mut habits, mut columns) = (Habits::default(), vec![Census::default(); table.headings.len()]);
+    let (mut habits, mut columns) = (ColumnConventions::default(), vec![ColumnStats::default(); table.headings.len()]);
     let mut proofs = vec![Proofs::default(); table.headings.len()];
     let (mut width, mut second_header) = (table.headings.len(), None);
     let (mut numbering, mut open_line) = (Numbering::default(), None);

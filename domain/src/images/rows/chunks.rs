@@ -30,12 +30,12 @@ pub struct TombstoneRow {
     pub patient: Option<PatientId>,
     /// The stores that have not yet reported the chunk as deleted.
     #[n(3)]
-    pub waiting: Vec<StoreOf>,
+    pub waiting: Vec<StoreRef>,
 }
 
 /// One chunk directory of one node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-pub struct StoreOf {
+pub struct StoreRef {
     #[n(0)]
     pub node: NodeId,
     #[n(1)]

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// The observed effects of erasures on the rows of one kind.
 #[derive(Default, Debug)]
-struct Observed {
+struct ErasureEffects {
     /// A row that belongs to no patient was added, changed or deleted. The other fields are about patients' rows.
     other_changed: bool,
     deleted: bool,
@@ -20,7 +20,7 @@ struct Observed {
     sealed_content_left: bool,
 }
 
-impl Observed {
+impl ErasureEffects {
     fn treatment(&self) -> OnErasure {
         let stays = self.kept || self.rewritten;
         match self {
@@ -44,7 +44,7 @@ fn an_erasure_does_to_each_kind_of_row_what_it_declares() {
     }
     let wrong = ROW_KINDS.iter().filter_map(|kind| {
         let (declared, found) = (kind.on_erasure, observed.get(&kind.to_string()));
-        let treatment = found.map(Observed::treatment);
+        let treatment = found.map(ErasureEffects::treatment);
         (treatment != Some(declared)).then(|| format!("{kind} declares {declared:?}, but is {treatment:?}: {found:?}"))
     });
     let wrong: Vec<String> = wrong.collect();
@@ -52,7 +52,7 @@ fn an_erasure_does_to_each_kind_of_row_what_it_declares() {
 }
 
 /// Erases through a verified erasure list, because no retention period, hold or pending item blocks that.
-fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, Observed>) {
+fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffects>) {
     let patients: Vec<PatientId> = ids(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
     let keys = patients.iter().map(|id| (*id, rows::data_key(&world.rows, KeyOwner::Patient(*id)).unwrap().unwrap()));
     let line = |(id, key): (_, WrappedKey)| Listed { key: key.key_id, at: time(world.now + 1), patient: Some(id) };

@@ -22,7 +22,7 @@ fn restored(then: &World, newest: &World) -> (World, u64) {
     let list = rows::erased_keys(&newest.rows).unwrap().into_iter().collect();
     let (changes, erased) = erase_listed(&world.rows, &list).unwrap();
     world.rows.write(&changes);
-    world.rows.write(&stop_waiting(&world.rows, at).unwrap());
+    world.rows.write(&cancel_undecided_erasures(&world.rows, at).unwrap());
     (world, erased)
 }
 

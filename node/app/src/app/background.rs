@@ -1,6 +1,6 @@
 //! Starts a node's background work. Each part runs as one of the tasks that `tasks` lists.
 
-use super::storage::check_the_rest;
+use super::storage::run_deferred_checks;
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use plantao_client_core::identity::Identity;
@@ -32,7 +32,7 @@ use tracing::warn;
 
 /// Starts the tasks that a node needs as soon as it votes, even before its rows are verified: link probes, peer tracking, disk
 /// monitoring, the cache of host names and TLS reloads.
-pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
+pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Config) {
     let about = PeerAddresses {
         address: config.node.peer_address.clone(),
         seeds: seeds::read(&core.data),
@@ -61,12 +61,12 @@ pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config
 impl App {
     pub(super) fn start_tasks(&mut self, config: &Config, started: Instant) -> anyhow::Result<()> {
         let identity = self.core.tls.identity();
-        keep_in_touch(&mut self.tasks, &self.core, config);
+        start_peer_tasks(&mut self.tasks, &self.core, config);
         self.lead(&identity);
-        self.keep_rows(config);
-        self.keep_images();
+        self.start_storage_tasks(config);
+        self.start_image_tasks();
         self.deliver_outbox(&identity);
-        self.watch_itself(config, started);
+        self.start_metrics_tasks(config, started);
         self.keep_keys(&identity, config);
         let overseer = Overseer { requests: self.requests.clone(), identity, zone: config.links.zone.clone() };
         self.tasks.supervise(Task::Oversight, move || overseer.clone().run());
@@ -138,7 +138,7 @@ impl App {
             let steward = LeadPolicyDriver::new(requests.clone(), identity.clone());
             let (leader, clock) = LeaderTasks::new(consensus.clone(), steward);
             async move {
-                tokio::join!(leader.run(), tell_clock(clock));
+                tokio::join!(leader.run(), log_clock_warnings(clock));
             }
         });
         let consensus = self.core.consensus.clone();
@@ -150,7 +150,7 @@ impl App {
     }
 
     /// Starts the tasks that maintain the log, rows, snapshots, search index, archive and read audit.
-    fn keep_rows(&mut self, config: &Config) {
+    fn start_storage_tasks(&mut self, config: &Config) {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         let has_begun = Arc::new(AtomicBool::new(false));
         self.tasks.supervise(Task::SubmitReads, move || {
@@ -165,7 +165,7 @@ impl App {
             snapshots(consensus, state, kept, entries)
         });
         let Core { snapshots, state, .. } = &self.core;
-        self.tasks.once(Task::HistoryCheck, check_the_rest(Arc::clone(snapshots), Arc::clone(state)));
+        self.tasks.once(Task::HistoryCheck, run_deferred_checks(Arc::clone(snapshots), Arc::clone(state)));
         let compactor = Compactor {
             state: Arc::clone(&self.core.state),
             directory: self.core.data.state(),
@@ -181,7 +181,7 @@ impl App {
     }
 
     /// Starts the tasks that repair, scrub and garbage-collect copies of chunks.
-    fn keep_images(&mut self) {
+    fn start_image_tasks(&mut self) {
         let registration = self.registration.clone();
         self.tasks.supervise(Task::RegisterStore, move || registration.clone().run());
         let images = self.images.clone();
@@ -211,7 +211,7 @@ impl App {
         self.tasks.supervise(Task::DeliverFiles, move || deliver_files(images.clone()));
     }
 
-    fn watch_itself(&mut self, config: &Config, started: Instant) {
+    fn start_metrics_tasks(&mut self, config: &Config, started: Instant) {
         let (requests, certificate) = (self.requests.clone(), self.core.tls.status());
         self.tasks
             .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
@@ -222,7 +222,7 @@ impl App {
     }
 }
 
-async fn tell_clock(mut clock: watch::Receiver<Option<ClockWarning>>) {
+async fn log_clock_warnings(mut clock: watch::Receiver<Option<ClockWarning>>) {
     while clock.changed().await.is_ok() {
         if let Some(warning) = *clock.borrow_and_update() {
             warn!(?warning, "this leader's clock is off");

@@ -17,7 +17,7 @@ use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::profile::Preference;
 use plantao_node_raft::consensus::{
     Affiliation, Announcement, Begun, Chains, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts,
-    Recognition, Succession, TransferError, offline,
+    RollbackDetector, Succession, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_services::keys::RootSlots;
@@ -31,7 +31,7 @@ use plantao_node_store::storage::identity::{IdentityError, NodeIdentity};
 use plantao_node_store::storage::level::{LevelError, Levels};
 use plantao_node_store::storage::lock::DirectoryLock;
 use plantao_node_store::storage::log::Log;
-use plantao_node_store::storage::recovery::{self, MarkError};
+use plantao_node_store::storage::recovery::{self, MarkerError};
 use plantao_node_store::storage::snapshot::Snapshots;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
 use plantao_node_store::storage::watermark::LogIdentity;
@@ -238,7 +238,7 @@ impl Core {
         let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::over(channels.tunnels().round_trips().clone()));
         let recognition = match begun {
-            Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
+            Some(begun) => RollbackDetector::go_on(begun, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
         names::recall(&data.names());
@@ -305,7 +305,7 @@ impl Core {
 
     /// Transfers leadership to another node, if one can take it.
     pub(super) async fn hand_over(&self) {
-        self.consensus.stand_no_more();
+        self.consensus.disable_elections_for_shutdown();
         // After this deadline the other nodes have held an election anyway.
         let deadline = Instant::now() + self.consensus.timers().election_max() * 2;
         match self.consensus.step_down(deadline).await {
@@ -364,14 +364,14 @@ fn too_old(error: LevelError) -> anyhow::Error {
     cannot_start(error.code(), error)
 }
 
-fn refused(mark: MarkError) -> anyhow::Error {
+fn refused(mark: MarkerError) -> anyhow::Error {
     cannot_start(mark.code(), mark)
 }
 
 /// Marks the directory so that it never runs again, because the cluster was recovered without this node. Returns the error.
 pub(super) fn superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
     refused(match recovery::supersede(data, incarnation) {
-        Ok(()) => MarkError::Superseded { incarnation },
+        Ok(()) => MarkerError::Superseded { incarnation },
         Err(error) => error,
     })
 }
@@ -384,11 +384,11 @@ async fn open_recognition(
     log: &Log,
     state: &Arc<dyn StateStore>,
     entropy: &SharedEntropy,
-) -> anyhow::Result<Recognition> {
+) -> anyhow::Result<RollbackDetector> {
     let (data, identity, address) = (data.clone(), identity.clone(), config.node.peer_address.clone());
     let (log, applied, entropy) = (log.clone(), state.meta().applied, entropy.clone());
     let opening = plantao_node_base::work::blocking(move || {
-        Recognition::open(&data, &identity, &address, &log, applied, &*entropy)
+        RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy)
     });
     opening
         .await
@@ -404,7 +404,7 @@ async fn announce_start(
     log: &Log,
     us: Affiliation,
     newest_level: u32,
-    recognition: &Recognition,
+    recognition: &RollbackDetector,
     channels: &PeerChannels,
 ) -> anyhow::Result<()> {
     let known = offline::membership_of_state(&state.meta().membership).context("the membership cannot be read")?;

@@ -2,7 +2,7 @@
 
 use super::App;
 use super::listeners::services as services_of;
-use super::relay::{Relay, Relayed, around_bad_disk, find_stand_in};
+use super::relay::{Relay, Relayed, find_stand_in, forward_while_disk_is_bad};
 use super::unserved::refuse_until_served;
 use crate::config::Config;
 use anyhow::Context;
@@ -41,7 +41,7 @@ use plantao_node_services::monitoring::pages::Pages;
 use plantao_node_services::monitoring::protection::Protection;
 use plantao_node_services::monitoring::todo::{Findings, Todo};
 use plantao_node_services::processes::Processes;
-use plantao_node_services::survivor::Survivors;
+use plantao_node_services::survivor::QuorumRecoverer;
 use plantao_node_services::tasks::Task;
 use plantao_node_services::telemetry::RequestMeter;
 use plantao_node_services::upgrade::Upgrades;
@@ -64,7 +64,7 @@ impl App {
         &mut self,
         config: &Config,
         health: HealthReporter,
-        survivors: Survivors,
+        survivors: QuorumRecoverer,
         invitations: Invitations,
         doorway: Doorway,
         started: std::time::Instant,
@@ -145,8 +145,8 @@ impl App {
         // A simulated node has no key store.
         if !plantao_client_core::work::is_inline() {
             let (others, own) = (locks.clone(), locks.clone());
-            self.tasks.supervise(Task::Keeper, move || others.clone().keep_others());
-            self.tasks.supervise(Task::OwnLock, move || own.clone().keep_own());
+            self.tasks.supervise(Task::Keeper, move || others.clone().run_unlock_server());
+            self.tasks.supervise(Task::OwnLock, move || own.clone().maintain_own_lock());
         }
         locks
     }
@@ -248,7 +248,7 @@ impl App {
         );
         let relay = self.find_stand_in();
         let local = refuse_until_served(&self.core.consensus, local);
-        self.listeners.public(around_bad_disk(local, self.core.consensus.clone(), relay));
+        self.listeners.public(forward_while_disk_is_bad(local, self.core.consensus.clone(), relay));
         Ok(routes.with(public::condition(condition)))
     }
 
@@ -268,7 +268,7 @@ impl App {
 
     fn serve_admin(
         &mut self,
-        survivors: Survivors,
+        survivors: QuorumRecoverer,
         join: JoinServer,
         certificates: CertificateServices,
         outages: Outages,

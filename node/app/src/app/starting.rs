@@ -9,7 +9,7 @@
 //! ```
 
 use super::Platform;
-use super::background::keep_in_touch;
+use super::background::start_peer_tasks;
 use super::listeners::{Listeners, not_yet, services};
 use super::opening::Core;
 use super::relay::{HEALTH, Relay, find_target, progress};
@@ -36,8 +36,8 @@ use tonic_health::server::{HealthReporter, HealthService};
 use tracing::{error, info};
 
 /// How long requests in progress may keep the old state open when it has to be reopened.
-const LET_GO_TIME_MAX: Duration = Duration::from_secs(10);
-const LET_GO_STEP: Duration = Duration::from_millis(20);
+const STATE_RELEASE_TIME_MAX: Duration = Duration::from_secs(10);
+const STARTUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a start waits for a leader. It allows for two elections when all nodes start at once.
 const LEADER_TIME_MAX: Duration = Duration::from_secs(5);
 
@@ -107,7 +107,7 @@ async fn is_left_behind(core: &Core) -> bool {
         if Instant::now() >= until {
             return true;
         }
-        sleep(LET_GO_STEP).await;
+        sleep(STARTUP_POLL_INTERVAL).await;
     }
     false
 }
@@ -116,12 +116,12 @@ async fn is_left_behind(core: &Core) -> bool {
 async fn let_go(core: Core) -> anyhow::Result<()> {
     let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
     core.stop().await;
-    let until = Instant::now() + LET_GO_TIME_MAX;
+    let until = Instant::now() + STATE_RELEASE_TIME_MAX;
     while state.strong_count() > 0 {
         if Instant::now() >= until {
             bail!("the state has to be opened again and is still in use; start the node again");
         }
-        sleep(LET_GO_STEP).await;
+        sleep(STARTUP_POLL_INTERVAL).await;
     }
     Ok(())
 }
@@ -139,7 +139,7 @@ impl Early {
         let (us, trust) = (core.affiliation(), core.state.trust());
         let stopping = listeners.stopping().child_token();
         let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
-        keep_in_touch(&mut tasks, core, config);
+        start_peer_tasks(&mut tasks, core, config);
         let (mut looking, (found, target)) = (JoinSet::new(), watch::channel(None));
         // Other nodes refuse requests forwarded by a node without the root key.
         if core.identity.keyed {

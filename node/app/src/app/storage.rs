@@ -183,7 +183,7 @@ async fn settle(
 
 /// Checks the history and the snapshot, if the start deferred that. Returns only if they are damaged: the node then stops, and
 /// its next start rebuilds the rows.
-pub(super) async fn check_the_rest(snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
+pub(super) async fn run_deferred_checks(snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
     let checking = plantao_node_base::work::blocking(move || {
         state.check_history()?;
         snapshots.check_while_serving()?;

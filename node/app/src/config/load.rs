@@ -67,7 +67,7 @@ pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
     values.flags(sources.flags);
     let config = Config::read(&mut values);
     ports_differ(&mut values);
-    secrets_are_elsewhere(&mut values);
+    check_directory_separation(&mut values);
     let origin = values.origin(PEER_ADDRESS);
     let faults = values.into_faults();
     let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
@@ -90,7 +90,7 @@ fn ports_differ(values: &mut Values) {
 }
 
 /// Checks that the data and chunk directories do not overlap, and that neither contains a secret that decrypts it.
-fn secrets_are_elsewhere(values: &mut Values) {
+fn check_directory_separation(values: &mut Values) {
     let data = values.look(DATA_DIR, &path());
     let mut chunks = values.look(CHUNK_DIR, &path());
     if let (Some(data), Some(apart)) = (&data, &chunks)

@@ -67,7 +67,7 @@ impl Copies {
         let targets = sites.into_iter().map(|(node, site)| (node, Target::new(site))).collect();
         let mut copies =
             Self { upload, entries: BTreeMap::new(), memory: BTreeMap::new(), targets, off_site_too: false };
-        copies.look_for_second_site();
+        copies.ensure_second_site();
         copies
     }
 
@@ -169,12 +169,12 @@ impl Copies {
         if let Some(target) = self.targets.get_mut(&node) {
             target.failing = failing;
         }
-        self.look_for_second_site();
+        self.ensure_second_site();
         self.forget_bytes();
     }
 
     /// Starts feeding off-site nodes if the other working nodes are not on two sites.
-    fn look_for_second_site(&mut self) {
+    fn ensure_second_site(&mut self) {
         let usable = |target: &&Target| !target.site.is_off_site && !target.failing;
         let sites: BTreeSet<&str> =
             self.targets.values().filter(usable).map(|target| target.site.name.as_str()).collect();
@@ -206,7 +206,7 @@ impl Copies {
         for (node, site) in sites {
             self.targets.entry(node).or_insert_with(|| Target::new(site));
         }
-        self.look_for_second_site();
+        self.ensure_second_site();
     }
 
     /// Returns the nodes that hold, or claim to hold, the chunk at `place`. This node comes first.

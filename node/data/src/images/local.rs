@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long a refused put is reported. Repair retries sooner than this if the chunk is still wanted.
-const REFUSAL_COUNTS_FOR: Duration = Duration::from_secs(15 * 60);
+const REFUSAL_TTL: Duration = Duration::from_secs(15 * 60);
 
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -120,7 +120,7 @@ impl LocalChunks {
 
     /// Whether the directory's last put was refused, and recently.
     pub fn has_refused(&self) -> bool {
-        self.refused_at().is_some_and(|at| at.elapsed() < REFUSAL_COUNTS_FOR)
+        self.refused_at().is_some_and(|at| at.elapsed() < REFUSAL_TTL)
     }
 
     /// Clears the refusal once its cause has ended.

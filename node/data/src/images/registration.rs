@@ -121,7 +121,7 @@ impl Registration {
             // Another directory was registered since, so this one's receipts are void. Repair reverifies its chunks.
             Outcome::Rejected(Rejection::StoreRefused) if !plantao_domain::layout::is_removed(view, node)? => {
                 warn!("a former chunk directory has returned, and is registered anew");
-                self.on_disk(move |_| Ok(store.directory().disown()?)).await
+                self.on_disk(move |_| Ok(store.directory().reset_incarnation()?)).await
             }
             Outcome::Rejected(rejection) => Err(StepError::Refused(rejection)),
             _ => {
@@ -142,7 +142,7 @@ impl Registration {
             Some(store) => store,
             None => {
                 let Self { options, clock, entropy, witness, .. } = self.clone();
-                let directory = ChunkDirectory::open_witnessed(options, clock, entropy, witness)?;
+                let directory = ChunkDirectory::open_with_observer(options, clock, entropy, witness)?;
                 self.chunks.open(ChunkStore::new(Arc::new(directory), self.workers))
             }
         };

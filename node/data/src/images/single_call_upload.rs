@@ -64,7 +64,7 @@ impl Images {
                 if !is_opened || !matches!(images.insert_session(Arc::clone(&session)), Ok((_, true))) {
                     images.drop_session(&session);
                 } else if let Ok(Answer { moved_to: Some(nodes), .. }) = &answer {
-                    images.bring_to(&session, nodes);
+                    images.set_target_nodes(&session, nodes);
                 }
             }
             answer.map(|answer| answer.written)

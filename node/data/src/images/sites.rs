@@ -17,9 +17,9 @@ use tokio::time::Instant;
 /// Interval between searches for a replacement, while a placed node accepts no chunks and the client waits.
 const PLACE_EVERY: Duration = Duration::from_secs(3);
 /// Interval between searches for a replacement after the commit. It is longer: a node that only restarts should keep its copies.
-const TRAIL_PLACE_EVERY: Duration = Duration::from_secs(30);
+const PLACE_AFTER_COMMIT_EVERY: Duration = Duration::from_secs(30);
 /// How long the node that received an image keeps sending the remaining copies. After that, repair makes them.
-const TRAIL_TIME_MAX: Duration = Duration::from_secs(15 * 60);
+const AFTER_COMMIT_TIME_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl Images {
     pub(super) fn sites_of(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, Site>, Error> {
@@ -78,14 +78,14 @@ impl Images {
         nodes.dedup();
         let command = Command::RePlace { upload: session.upload, placement: nodes.clone() };
         match self.propose(command).await {
-            Ok(Written { outcome: Outcome::Confirmed { .. }, .. }) => self.bring_to(session, &nodes),
+            Ok(Written { outcome: Outcome::Confirmed { .. }, .. }) => self.set_target_nodes(session, &nodes),
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "an upload was not placed again"),
         }
     }
 
     /// Makes these nodes the only targets for the session's chunks.
-    pub(super) fn bring_to(&self, session: &Arc<Session>, nodes: &[NodeId]) {
+    pub(super) fn set_target_nodes(&self, session: &Arc<Session>, nodes: &[NodeId]) {
         let Ok(sites) = self.sites_of(nodes) else { return };
         let before = session.with_copies(Copies::nodes);
         let fresh: Vec<NodeId> = sites.keys().filter(|node| !before.contains(node)).copied().collect();
@@ -98,18 +98,18 @@ impl Images {
 
 /// Sends the remaining copies of a committed image, and records their receipts in the log.
 pub(super) async fn replicate_remaining(images: Images, session: Arc<Session>) {
-    let deadline = Instant::now() + TRAIL_TIME_MAX;
+    let deadline = Instant::now() + AFTER_COMMIT_TIME_MAX;
     session.change(Copies::feed_all);
     loop {
         session.touch();
         let news = |copies: &Copies| !copies.unlogged_receipts().is_empty() || copies.is_complete();
-        let until = deadline.min(Instant::now() + TRAIL_PLACE_EVERY);
+        let until = deadline.min(Instant::now() + PLACE_AFTER_COMMIT_EVERY);
         let is_new = session.wait_until(until, news).await;
         if session.stop.is_cancelled() || Instant::now() >= deadline {
             break;
         }
         if !is_new {
-            images.place_again(&session, TRAIL_PLACE_EVERY).await;
+            images.place_again(&session, PLACE_AFTER_COMMIT_EVERY).await;
             continue;
         }
         let receipts = session.with_copies(Copies::unlogged_receipts);

@@ -42,7 +42,7 @@ const FINISH_TIME_MAX: Duration = Duration::from_secs(15);
 /// How long a begin call waits for the search for an earlier attempt's chunks.
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(3);
 /// Limit on how often an upload's nodes are chosen again because the membership changed before the intent was applied.
-const CHOSEN_AGAIN_MAX: u32 = 3;
+const PLACEMENT_RETRIES_MAX: u32 = 3;
 /// How long a call waits for its turn.
 pub(super) const TURN_TIME_MAX: Duration = Duration::from_secs(10);
 /// A call's final wait for its chunks to become durable. With [`CALL_TIME_MAX`], it is below the server's limit.
@@ -287,7 +287,7 @@ impl Images {
         let requests = self.requests();
         let mut written = decided(requests.write_request(intent).await.map_err(Error::from))?;
         let mut moved_to = None;
-        for _ in 0..CHOSEN_AGAIN_MAX {
+        for _ in 0..PLACEMENT_RETRIES_MAX {
             let Command::OpenUpload { image, placement, .. } = command.carried_mut() else { break };
             if !placement::is_refused(&written.outcome) {
                 break;

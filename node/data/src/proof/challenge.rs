@@ -18,7 +18,7 @@ const FETCHED_AT_ONCE: usize = 4;
 
 /// How a challenge went for one node.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(super) struct Challenged {
+pub(super) struct ChallengeResult {
     /// The number of chunks that the node was asked to prove.
     pub(super) asked: u32,
     /// The number of chunks that the node proved to have.
@@ -39,7 +39,7 @@ pub(super) async fn challenge(
     nonce: [u8; 32],
     of: BTreeMap<NodeId, Vec<ChunkId>>,
     told: &(dyn Fn(u64) + Send + Sync),
-) -> BTreeMap<NodeId, Challenged> {
+) -> BTreeMap<NodeId, ChallengeResult> {
     let places = Arc::new(Semaphore::new(HOLDERS_AT_ONCE));
     let (sender, mut heard) = mpsc::channel(HOLDERS_AT_ONCE);
     let mut asking = JoinSet::new();
@@ -134,8 +134,8 @@ async fn fetched(witness: &dyn CopySource, nonce: &[u8; 32], id: ChunkId, claims
     truth
 }
 
-fn judge(answers: &Answers, truths: &BTreeMap<ChunkId, ReferenceProof>) -> BTreeMap<NodeId, Challenged> {
-    let mut judged: BTreeMap<NodeId, Challenged> = BTreeMap::new();
+fn judge(answers: &Answers, truths: &BTreeMap<ChunkId, ReferenceProof>) -> BTreeMap<NodeId, ChallengeResult> {
+    let mut judged: BTreeMap<NodeId, ChallengeResult> = BTreeMap::new();
     for (id, of) in answers {
         let truth = truths.get(id).copied().unwrap_or(ReferenceProof::Unknown);
         for (node, possession) in of {

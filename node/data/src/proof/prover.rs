@@ -1,6 +1,6 @@
 //! Compares what nodes should hold with what they report and prove, and builds the report.
 
-use super::challenge::{Challenged, challenge};
+use super::challenge::{ChallengeResult, challenge};
 use super::copies::{CopiesOf, CopiesPage};
 use super::copy_source::CopySource;
 use super::evidence::{EvidencePeers, StateEvidence, States};
@@ -126,7 +126,7 @@ struct HolderInventory {
     answer: Option<Answer>,
     /// Chunks that the node should have and does not list.
     missing: BTreeSet<ChunkId>,
-    challenged: Challenged,
+    challenged: ChallengeResult,
     lost: u64,
     awaited: u64,
 }

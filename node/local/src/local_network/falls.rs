@@ -20,7 +20,7 @@ impl LocalNetwork {
 
     /// Returns the position of the next node that exits unexpectedly. The future does not borrow `self`, so it can race other
     /// work.
-    pub fn next_fall(&self) -> impl Future<Output = usize> + use<> {
+    pub fn next_crash(&self) -> impl Future<Output = usize> + use<> {
         let mut last_fall = self.last_fall.subscribe();
         async move {
             if last_fall.changed().await.is_err() {
@@ -30,8 +30,8 @@ impl LocalNetwork {
         }
     }
 
-    /// Returns the exit status and the end of the log of the node that [`Self::next_fall`] reported.
-    pub async fn reason_of_fall(&mut self, at: usize) -> Error {
+    /// Returns the exit status and the end of the log of the node that [`Self::next_crash`] reported.
+    pub async fn crash_reason(&mut self, at: usize) -> Error {
         match self.nodes.get_mut(at).and_then(|node| node.running.take()) {
             Some(mut process) => process.ended("run").await,
             None => Error::NoSuchNode,

@@ -113,8 +113,8 @@ impl Links {
             return Ok(());
         };
         thread::scope(|scope| {
-            scope.spawn(|| pour(&callee, caller, delay));
-            pour(caller, &callee, delay);
+            scope.spawn(|| copy_one_direction(&callee, caller, delay));
+            copy_one_direction(caller, &callee, delay);
         });
         self.state().open.remove(&number);
         Ok(())
@@ -157,7 +157,7 @@ fn link(a: &str, b: &str) -> Link {
 }
 
 /// Copies one direction until either end closes, and then closes both.
-fn pour(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
+fn copy_one_direction(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
     if delay.is_zero() {
         read_pieces(from, |piece| to.write_all(piece).is_ok());
     } else {

@@ -480,7 +480,7 @@ impl PeerCaller {
         let request = wire::ProposeManyRequest { header: Some(self.us.header(node)), envelopes };
         match timeout(self.patience(), calls.proposals.ask(Proposals(client), request)).await {
             Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::proposed).collect()),
-            Ok(Err(status)) => Err(Lost { maybe: !never_taken(&status) }),
+            Ok(Err(status)) => Err(Lost { maybe: !was_never_proposed(&status) }),
             Err(_) => Err(Lost { maybe: true }),
         }
     }
@@ -520,11 +520,11 @@ impl PeerCaller {
 
 #[allow(clippy::needless_pass_by_value)]
 fn lost(status: Status) -> Failure {
-    Failure::Lost { maybe: !never_taken(&status) }
+    Failure::Lost { maybe: !was_never_proposed(&status) }
 }
 
 /// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.
-fn never_taken(status: &Status) -> bool {
+fn was_never_proposed(status: &Status) -> bool {
     let refused = matches!(
         status.code(),
         Code::FailedPrecondition

@@ -35,7 +35,7 @@ use super::pace::Pace;
 use super::profile::{self, Preference, Timers};
 use super::reachability::Reachability;
 use super::read_index::{ReadError, ReadRounds};
-use super::recognition::Recognition;
+use super::recognition::RollbackDetector;
 use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
@@ -43,7 +43,7 @@ use super::types::{Applied, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, T
 use crate::consensus::identity::chains::Chains;
 use crate::consensus::leadership::fitness::Fitness;
 use crate::consensus::leadership::row_verification::RowVerification;
-use crate::consensus::leadership::silence::Silences;
+use crate::consensus::leadership::silence::HeartbeatDelays;
 use crate::consensus::leadership::stalled_transfer::TransferState;
 use crate::consensus::leadership::tenure::LOOK_EVERY;
 use crate::consensus::time::cluster_time::Timekeeper;
@@ -82,7 +82,7 @@ pub struct Parts<L, N> {
     /// Paces replication. `log` and `network` must share this value.
     pub pace: Pace,
     /// Detects rolled-back nodes and clones. `network` must share this value.
-    pub recognition: Recognition,
+    pub recognition: RollbackDetector,
     /// Log and vote.
     pub log: L,
     /// Calls to peers.
@@ -156,7 +156,7 @@ pub(super) struct Inner {
     pub(super) assurance: Assurance,
     pub(super) starts: RowVerification,
     pub(super) pace: Pace,
-    pub(super) recognition: Recognition,
+    pub(super) recognition: RollbackDetector,
     chains: Chains,
     incarnations: Incarnations,
     /// One membership change at a time.
@@ -167,7 +167,7 @@ pub(super) struct Inner {
     pub(super) skew_max: Duration,
     pub(super) in_flight: Arc<Semaphore>,
     runtime: tokio::runtime::Handle,
-    pub(super) silences: Silences,
+    pub(super) silences: HeartbeatDelays,
     /// The latest entry that a leader has reported as committed in its answer to a write of this node.
     pub(super) own_write: std::sync::Mutex<Option<LogId>>,
     pub(super) transfers: TransferState,
@@ -226,7 +226,7 @@ impl Consensus {
             skew_max: parts.skew_max,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
             runtime: tokio::runtime::Handle::current(),
-            silences: Silences::new(parts.timers),
+            silences: HeartbeatDelays::new(parts.timers),
             own_write: std::sync::Mutex::default(),
             transfers: TransferState::default(),
             wishes: std::sync::RwLock::default(),
@@ -385,7 +385,7 @@ impl Consensus {
     }
 
     /// The detector of rolled-back nodes and clones.
-    pub fn recognition(&self) -> &Recognition {
+    pub fn recognition(&self) -> &RollbackDetector {
         &self.0.recognition
     }
 
@@ -413,7 +413,7 @@ impl Consensus {
             if let Err(forward) = self.0.raft.as_leader() {
                 return Err(ProposeError::NotLeader { leader: forward.leader_id });
             }
-            self.listen_for_clocks().await;
+            self.wait_for_peer_clocks().await;
             let mut payload = BytesMut::from(envelope);
             codec::stamp(&mut payload, self.stamp(limit)).map_err(ProposeError::Malformed)?;
             let (responder, answer) = ProgressResponder::complete_only();

@@ -79,7 +79,7 @@ impl PeerForwardService {
     ) -> Result<wire::HelloResponse, Status> {
         let from = self.gate.admit(caller, request.header.as_ref())?;
         let consensus = self.forwarder.consensus();
-        consensus.round_trips().note_told(from, request.round_trip_ms);
+        consensus.round_trips().note_reported(from, request.round_trip_ms);
         let standing = request.header.as_mut().and_then(|header| header.standing.take());
         let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
         let status = consensus.status();
@@ -105,7 +105,7 @@ impl PeerForwardService {
             leader_id: consensus.leader().unwrap_or(0),
             applied_index: consensus.progress().index,
             version: PROGRAM.to_owned(),
-            links: wire_links(consensus.reachability().tell_peer(from, now)),
+            links: wire_links(consensus.reachability().reports_for_peer(from, now)),
             low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
             standing: recognition.introduction(is_led),
             objection,

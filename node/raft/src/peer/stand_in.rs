@@ -122,7 +122,7 @@ impl Sockets for Through {
 }
 
 /// A node that has sent a Hello recently.
-struct Greeted {
+struct RecentCaller {
     at: Instant,
     /// The peers that the node lists in its own link report.
     members: BTreeSet<u64>,
@@ -133,11 +133,11 @@ struct Greeter {
     node: u64,
     clock: SharedClock,
     tunnels: Tunnels,
-    callers: Arc<Mutex<BTreeMap<u64, Greeted>>>,
+    callers: Arc<Mutex<BTreeMap<u64, RecentCaller>>>,
 }
 
 impl Greeter {
-    fn callers(&self) -> MutexGuard<'_, BTreeMap<u64, Greeted>> {
+    fn callers(&self) -> MutexGuard<'_, BTreeMap<u64, RecentCaller>> {
         let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
         callers.retain(|_, caller| caller.at.elapsed() <= HEARD_WITHIN);
         callers
@@ -148,12 +148,12 @@ impl Greeter {
         let members = own.flat_map(|report| &report.peers).map(|peer| peer.node_id).take(NODES_MAX).collect();
         let mut callers = self.callers();
         if callers.len() < NODES_MAX || callers.contains_key(&from) {
-            callers.insert(from, Greeted { at: Instant::now(), members });
+            callers.insert(from, RecentCaller { at: Instant::now(), members });
         }
         // The map needs no addresses, because a temporary relay never dials; it only asks units to call back.
         let members = callers.keys().chain([&self.node]).map(|node| (*node, String::new())).collect();
         self.tunnels.follow(Map { members, ..Map::default() });
-        self.tunnels.round_trips().note_told(from, hello.round_trip_ms);
+        self.tunnels.round_trips().note_reported(from, hello.round_trip_ms);
     }
 }
 

@@ -22,7 +22,7 @@ use tonic::{Code, Status};
 /// The base charge for a request's task, headers and first buffer. Messages up to this size cost nothing extra.
 const BASE_BYTES: usize = 32 << 10;
 /// Each limit divided by this number is reserved for small messages.
-const KEPT_FOR_SMALL: usize = 8;
+const SMALL_MESSAGE_RESERVE_DIVISOR: usize = 8;
 /// Limit on one caller's long-lived streams. A peer needs four, and a flapping link leaves stale ones behind for a while.
 const STREAMS_MAX: usize = 20;
 /// Size of a gRPC message's prefix: one byte for the compression flag and four for the length.
@@ -105,7 +105,8 @@ impl Charge {
         let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
         let own = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
         let total = used.total - self.bytes + bytes;
-        let room = |limit: usize| if bytes > BASE_BYTES { limit - limit / KEPT_FOR_SMALL } else { limit };
+        let room =
+            |limit: usize| if bytes > BASE_BYTES { limit - limit / SMALL_MESSAGE_RESERVE_DIVISOR } else { limit };
         if bytes > self.bytes && (own > room(identity_bytes) || total > room(total_bytes)) {
             return false;
         }

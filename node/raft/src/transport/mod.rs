@@ -38,7 +38,7 @@ pub use limits::{ServerLimits, server};
 pub use peers::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};
 pub use reload::chain as error_chain;
-pub use reload::{REVOKED_FILE, ReloadError, ReloadStatus, Reloaded, TlsReloader};
+pub use reload::{REVOKED_FILE, ReloadError, ReloadOutcome, ReloadStatus, TlsReloader};
 pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
 pub use shares::{Share, Shares};

@@ -55,7 +55,7 @@ pub enum ReloadError {
 
 /// The result of a successful reload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reloaded {
+pub enum ReloadOutcome {
     /// The files match the credentials and the revocation list in use.
     Unchanged,
     /// New credentials are in use from the next connection on.
@@ -102,7 +102,7 @@ impl ReloadStatus {
     }
 }
 
-type Outcome = Result<Reloaded, Arc<ReloadError>>;
+type Outcome = Result<ReloadOutcome, Arc<ReloadError>>;
 
 /// The two parts that are reloaded independently of each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -243,12 +243,12 @@ impl TlsReloader {
 
     /// Reads the files, and swaps them in if they are new and valid. Blocks for four small reads. The credentials and the
     /// revocation list are reloaded independently, and each keeps its current value after an error.
-    pub fn reload(&self) -> Result<Reloaded, Arc<ReloadError>> {
+    pub fn reload(&self) -> Result<ReloadOutcome, Arc<ReloadError>> {
         let mut memory = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let (credentials, list) = self.reload_both(&mut memory);
         match (credentials?, list?) {
-            (Reloaded::Unchanged, Reloaded::Unchanged) => Ok(Reloaded::Unchanged),
-            _ => Ok(Reloaded::Swapped),
+            (ReloadOutcome::Unchanged, ReloadOutcome::Unchanged) => Ok(ReloadOutcome::Unchanged),
+            _ => Ok(ReloadOutcome::Swapped),
         }
     }
 
@@ -275,7 +275,7 @@ impl TlsReloader {
         (credentials, list)
     }
 
-    fn reload_credentials(&self, memory: &mut ReloadHistory) -> Result<Reloaded, Arc<ReloadError>> {
+    fn reload_credentials(&self, memory: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
         match self.prepare() {
             Err(error) => {
                 let error = Arc::new(error);
@@ -291,7 +291,7 @@ impl TlsReloader {
             Ok(None) => {
                 memory.failure = None;
                 self.status.send_if_modified(|status| status.failure.take().is_some());
-                Ok(Reloaded::Unchanged)
+                Ok(ReloadOutcome::Unchanged)
             }
             Ok(Some((credentials, prepared))) => {
                 memory.failure = None;
@@ -306,12 +306,12 @@ impl TlsReloader {
                     status.renewal_due = leaf.renewal_due();
                     status.failure = None;
                 });
-                Ok(Reloaded::Swapped)
+                Ok(ReloadOutcome::Swapped)
             }
         }
     }
 
-    fn reload_list(&self, memory: &mut ReloadHistory) -> Result<Reloaded, Arc<ReloadError>> {
+    fn reload_list(&self, memory: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
         match self.take_list() {
             Err(error) => {
                 let error = Arc::new(error);
@@ -333,22 +333,26 @@ impl TlsReloader {
     }
 
     /// Validates the revocation list on disk, even if it is unchanged, and puts it in force if it is newer.
-    fn take_list(&self) -> Result<Reloaded, ReloadError> {
+    fn take_list(&self) -> Result<ReloadOutcome, ReloadError> {
         let current = self.revocations.current();
         let Some(bytes) = read_list(&self.revoked)? else {
-            return if current.number() == 0 { Ok(Reloaded::Unchanged) } else { Err(ReloadError::RevocationsGone) };
+            return if current.number() == 0 {
+                Ok(ReloadOutcome::Unchanged)
+            } else {
+                Err(ReloadError::RevocationsGone)
+            };
         };
         let credentials = self.client.credentials();
         let roots = credentials.root_certificates();
         let list = RevocationList::from_pem(&bytes, roots).map_err(ReloadError::Revocations)?;
         list.check_time(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
         if list == *current {
-            return Ok(Reloaded::Unchanged);
+            return Ok(ReloadOutcome::Unchanged);
         }
         list.check_succeeds(&current, roots).map_err(ReloadError::Revocations)?;
         info!(number = list.number(), revoked = list.len(), "revocation list in force");
         self.revocations.replace(Arc::new(list));
-        Ok(Reloaded::Swapped)
+        Ok(ReloadOutcome::Swapped)
     }
 
     /// Reloads every `interval` and never returns; the supervisor runs it. Comparing contents instead of modification times costs

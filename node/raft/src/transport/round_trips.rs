@@ -13,7 +13,7 @@ const SHORT: Duration = Duration::from_millis(100);
 const KEPT_FOR: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, Default, Debug)]
-struct Trips {
+struct PeerRoundTrips {
     /// The round trip to the peer. It is the shorter of the last two calls, because one call may have had to connect first.
     own: Duration,
     latest: Duration,
@@ -23,7 +23,7 @@ struct Trips {
 
 /// The latest measurements by peer. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub struct RoundTrips(Arc<Mutex<BTreeMap<u64, (Trips, Instant)>>>);
+pub struct RoundTrips(Arc<Mutex<BTreeMap<u64, (PeerRoundTrips, Instant)>>>);
 
 impl RoundTrips {
     /// Records the duration of a call to `peer`.
@@ -32,7 +32,7 @@ impl RoundTrips {
     }
 
     /// Records the [`Self::longest_own_ms`] that `peer` reported.
-    pub fn note_told(&self, peer: u64, longest_ms: u32) {
+    pub fn note_reported(&self, peer: u64, longest_ms: u32) {
         self.change(peer, |trips| trips.told = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
 
@@ -58,17 +58,17 @@ impl RoundTrips {
         long(self.table().values().map(|(trips, _)| trips.own.max(trips.told)).max())
     }
 
-    fn change(&self, peer: u64, change: impl FnOnce(&mut Trips)) {
+    fn change(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
         let (mut table, now) = (self.table(), Instant::now());
         table.retain(|_, (_, at)| now < *at + KEPT_FOR);
         if table.len() < plantao_domain::bounds::MEMBERS_MAX || table.contains_key(&peer) {
-            let (trips, at) = table.entry(peer).or_insert((Trips::default(), now));
+            let (trips, at) = table.entry(peer).or_insert((PeerRoundTrips::default(), now));
             change(trips);
             *at = now;
         }
     }
 
-    fn table(&self) -> MutexGuard<'_, BTreeMap<u64, (Trips, Instant)>> {
+    fn table(&self) -> MutexGuard<'_, BTreeMap<u64, (PeerRoundTrips, Instant)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -87,7 +87,7 @@ mod tests {
         trips.note(2, ms(40));
         trips.note(2, ms(1_900));
         assert_eq!([trips.to(2), trips.to(3), trips.longest()], [Duration::ZERO; 3]);
-        trips.note_told(2, 800);
+        trips.note_reported(2, 800);
         assert_eq!((trips.to(2), trips.longest(), trips.longest_own_ms()), (Duration::ZERO, ms(800), 40));
         trips.note(3, ms(60_000));
         trips.note(3, ms(60_000));

@@ -417,7 +417,7 @@ async fn roots_rotate_side_by_side_and_a_withdrawn_one_ends_open_connections() {
     let new_client = network.client("unit/centro/reception/nova");
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.expect_err("its root is not known yet");
     fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
-    assert_eq!(reloader.reload().unwrap(), Reloaded::Swapped);
+    assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
     check(old_channel.clone()).await.unwrap();
     check(dial(&old_client, served.address, ExpectedServer::Node(1))).await.unwrap();
@@ -426,7 +426,7 @@ async fn roots_rotate_side_by_side_and_a_withdrawn_one_ends_open_connections() {
     network.authority.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
     network.authority.retire_old_roots().unwrap();
     fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
-    assert_eq!(reloader.reload().unwrap(), Reloaded::Swapped);
+    assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let status = check(old_channel).await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
@@ -476,7 +476,7 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
         assert_eq!((status.borrow().failures, status.borrow().generation), (index as u64 + 1, 0));
         check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
         restore();
-        assert_eq!(reloader.reload().unwrap(), Reloaded::Unchanged);
+        assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Unchanged);
         assert!(status.borrow().failure.is_none());
     }
 }

@@ -186,7 +186,7 @@ pub(super) fn prepare(
         .with_protocol_versions(versions.as_rustls())
         .map_err(ServerTlsError::Configuration)?
         .with_client_cert_verifier(Arc::clone(&verifier))
-        .with_cert_resolver(Arc::new(ByName { own: certified, admissions: admissions.clone() }));
+        .with_cert_resolver(Arc::new(SniCertResolver { own: certified, admissions: admissions.clone() }));
     configuration.alpn_protocols = vec![ALPN_H2.to_vec(), ALPN_TUNNEL.to_vec()];
     // A resumed session would skip the look at the caller's certificate (RFC 8446 section 2.2).
     configuration.send_tls13_tickets = 0;
@@ -197,12 +197,12 @@ pub(super) fn prepare(
 /// Selects the certificate by SNI. Stock clients check the name that they called, so the gateway's name gets the gateway's
 /// certificate.
 #[derive(Debug)]
-struct ByName {
+struct SniCertResolver {
     own: Arc<CertifiedKey>,
     admissions: Admissions,
 }
 
-impl ResolvesServerCert for ByName {
+impl ResolvesServerCert for SniCertResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let is_called = |door: &DoorKey| hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&door.name));
         Some(self.admissions.door().filter(is_called).map_or_else(|| Arc::clone(&self.own), |door| door.certified))

@@ -1,7 +1,7 @@
 //! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
 
 use crate::api::convert::status as status_of;
-use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
+use crate::survivor::{Outlook, QuorumRecoverer, Refusal, VoterProgress, Wanted};
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -12,11 +12,11 @@ use tonic::{Code, Request, Response, Status};
 #[derive(Clone)]
 pub struct QuorumServices {
     requests: Requests,
-    survivors: Survivors,
+    survivors: QuorumRecoverer,
 }
 
 impl QuorumServices {
-    pub fn new(requests: Requests, survivors: Survivors) -> Self {
+    pub fn new(requests: Requests, survivors: QuorumRecoverer) -> Self {
         Self { requests, survivors }
     }
 }

@@ -22,7 +22,8 @@ const ALL: &str = "";
 
 /// The services that are reported as serving on a node without the root key. Such a node also answers reads of the
 /// agenda, but it refuses every booking, so clients should use another node.
-const WORK_SEALED: [&str; 2] = [v1::audit_service_server::SERVICE_NAME, v1::change_service_server::SERVICE_NAME];
+const SERVICES_WITHOUT_ROOT_KEY: [&str; 2] =
+    [v1::audit_service_server::SERVICE_NAME, v1::change_service_server::SERVICE_NAME];
 
 /// Adds gRPC reflection for the services in `descriptors`.
 ///
@@ -78,7 +79,9 @@ impl Serving {
 
     async fn publish(&self, condition: Condition) {
         for service in SERVICES {
-            self.reporter.set_service_status(service, condition.status(WORK_SEALED.contains(service))).await;
+            self.reporter
+                .set_service_status(service, condition.status(SERVICES_WITHOUT_ROOT_KEY.contains(service)))
+                .await;
         }
         self.reporter.set_service_status(ALL, condition.status(false)).await;
     }

@@ -25,7 +25,7 @@ const QUIET: Duration = Duration::from_secs(10);
 const ASK_TIME_MAX: Duration = Duration::from_secs(3);
 /// Each watch holds up to 220 KiB while its client is not reading.
 const WATCHES_MAX: usize = 256;
-const WATCHES_OF_ONE_MAX: usize = 64;
+const WATCHES_PER_CALLER_MAX: usize = 64;
 
 /// The id of an actor.
 type Caller = [u8; 16];
@@ -40,13 +40,14 @@ pub(super) struct Watches {
 
 impl Watches {
     pub(super) fn until(stopping: CancellationToken) -> Self {
-        Self { all: Shares::new(WATCHES_MAX), by_caller: Shares::new(WATCHES_OF_ONE_MAX), stopping }
+        Self { all: Shares::new(WATCHES_MAX), by_caller: Shares::new(WATCHES_PER_CALLER_MAX), stopping }
     }
 
     #[allow(clippy::result_large_err)]
     fn admit(&self, caller: Caller) -> Result<(Share<()>, Share<Caller>), Status> {
         Shares::take(&self.all, ()).zip(Shares::take(&self.by_caller, caller)).ok_or_else(|| {
-            let text = format!("a node serves {WATCHES_MAX} watches, and {WATCHES_OF_ONE_MAX} of them to one caller");
+            let text =
+                format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");
             let help = "close the watches that you no longer read, or watch at another node";
             error_status(Code::ResourceExhausted, text, code::BUSY, help, true)
         })
@@ -93,7 +94,7 @@ impl Watcher {
 
     /// Whether the log has reached `from_index`. Returns `None` if no leader has answered yet.
     async fn has_begun(&self, from_index: u64) -> Option<bool> {
-        timeout(ASK_TIME_MAX, self.requests.has_come_to(from_index)).await.ok()?.ok()
+        timeout(ASK_TIME_MAX, self.requests.is_log_index_reached(from_index)).await.ok()?.ok()
     }
 
     async fn run(mut self, from_index: u64) {

@@ -27,7 +27,7 @@ use bytes::Bytes;
 use plantao_domain::audit::{self, Action, AuditEntry, Object};
 use plantao_domain::command;
 use plantao_domain::outcome::{Outcome, Rejection, Resource};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
+use plantao_domain::rows::{self, AgendaCursor, AgendaOwner, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use plantao_message::{Phrase, Text, code};

@@ -4,7 +4,7 @@
 use super::Door;
 use crate::monitoring::signs::Sign;
 use plantao_domain::command::Tag;
-use plantao_domain::door::{Browser, BrowserStanding, NoteBrowser, NoteDoorUse, rows};
+use plantao_domain::door::{Browser, BrowserStatus, NoteBrowser, NoteDoorUse, rows};
 use plantao_domain::{ActorId, Command, NodeId};
 use plantao_node_data::requests::{Error, propose_as_node};
 use std::collections::BTreeMap;
@@ -54,21 +54,21 @@ impl Outages {
 }
 
 impl Door {
-    pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStanding)>, Error> {
+    pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStatus)>, Error> {
         let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
         let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
         let standing = browser.standing(view, now)?;
-        Ok((standing != BrowserStanding::Lapsed).then_some((browser, standing)))
+        Ok((standing != BrowserStatus::Lapsed).then_some((browser, standing)))
     }
 
     /// Lists all browsers that have not lapsed.
-    pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStanding)>, Error> {
+    pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
         let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
         let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.standing(view, now)?, browser)));
         let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
         Ok(judged
             .into_iter()
-            .filter(|(standing, _)| *standing != BrowserStanding::Lapsed)
+            .filter(|(standing, _)| *standing != BrowserStatus::Lapsed)
             .map(|(standing, browser)| (browser, standing))
             .collect())
     }
@@ -92,7 +92,7 @@ impl Door {
     pub(crate) async fn admit(&self, id: Tag, person: Option<ActorId>) -> Result<Admission, Error> {
         let browser = match self.browser(&id)? {
             None => return Ok(Admission::Unknown),
-            Some((_, BrowserStanding::Suspended)) => return Ok(Admission::Suspended),
+            Some((_, BrowserStatus::Suspended)) => return Ok(Admission::Suspended),
             Some((browser, _)) => browser,
         };
         let offers = self.offers_of(&self.requests().consensus().status(), browser.node.0);

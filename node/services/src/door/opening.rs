@@ -259,7 +259,7 @@ impl Door {
         let open = meanwhile.row.ports;
         try_ports(&name, ports, |port| [open.pages, open.programs].contains(&port)).await?;
         if let Some(session) = session {
-            until_it_answers(&name, ports.challenge, || {
+            retry_until_reachable(&name, ports.challenge, || {
                 acme::try_challenge(&name, ports.challenge, session.thumbprint())
             })
             .await?;
@@ -288,7 +288,7 @@ impl Door {
             anyhow::ensure!(shown == current.leaf(), Phrase("service-another-server-answers"));
             Ok(())
         };
-        until_it_answers(&name, ports.pages, visit).await
+        retry_until_reachable(&name, ports.pages, visit).await
     }
 
     async fn store(&self, operator: Actor, door: &Draft) -> Result<(), Error> {
@@ -307,14 +307,16 @@ async fn try_ports(name: &str, ports: Ports, is_open: impl Fn(u16) -> bool) -> R
     for port in [ports.pages, ports.programs] {
         if port != 0 && is_open(port) {
             let address = format!("{name}:{port}");
-            until_it_answers(name, port, || async { Ok(Network::System.connect(&address, None).await.map(drop)?) })
-                .await?;
+            retry_until_reachable(name, port, || async {
+                Ok(Network::System.connect(&address, None).await.map(drop)?)
+            })
+            .await?;
         }
     }
     Ok(())
 }
 
-async fn until_it_answers<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), Obstacle>
+async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), Obstacle>
 where
     F: Future<Output = anyhow::Result<()>>,
 {

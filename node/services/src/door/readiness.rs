@@ -6,7 +6,7 @@ use super::upkeep::Fault;
 use crate::monitoring::links;
 use crate::monitoring::signs::Sign;
 use crate::monitoring::warnings::Raised;
-use plantao_domain::door::BrowserStanding;
+use plantao_domain::door::BrowserStatus;
 use plantao_domain::door::devices::{Device, devices};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
@@ -90,7 +90,7 @@ impl Door {
             let offers = |offer| self.offers_of(&status, node).is_some_and(|offers| offers.has(offer));
             let browsers = browsers
                 .iter()
-                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good)
+                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStatus::Good)
                 .count();
             // A replacement server takes over the name and the staff of the lost one, so browsers are matched by node name.
             let namesakes =
@@ -150,7 +150,7 @@ impl Door {
     pub(super) fn generation(&self) -> u32 {
         let newest = self.requests().keyring().generation();
         // A read error can be ignored here, because unreadable rows stop the node.
-        plantao_domain::rows::safe_since(&**self.requests().state(), newest).unwrap_or(newest)
+        plantao_domain::rows::first_unexposed_epoch(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
     fn warn_of_network(&self, row: &plantao_domain::door::Door, raised: &mut Raised) {
@@ -168,7 +168,7 @@ impl Door {
         }
         // A read error can be ignored here, because unreadable rows stop the node.
         let browsers = self.browsers().unwrap_or_default();
-        let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStanding::Suspended).count();
+        let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStatus::Suspended).count();
         if count > 0 {
             raised.add(table::BROWSERS_SUSPENDED.with([&count]));
         }

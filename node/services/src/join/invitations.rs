@@ -26,7 +26,7 @@ use tokio::time::{Instant, timeout};
 use tonic::Status;
 
 /// An invitation closes this long after the operator's command has ended.
-const OPEN_FOR: Duration = Duration::from_secs(10);
+const INVITATION_TTL: Duration = Duration::from_secs(10);
 /// Both the timeout of a call to a new server and the pause between calls. The server listens only while it needs a connection.
 const CALL_EVERY: Duration = Duration::from_secs(1);
 const OPEN_MAX: usize = 64;
@@ -82,7 +82,7 @@ impl Invitations {
             address::check(&invite.call_address).map_err(|fault| Status::invalid_argument(fault.to_string()))?;
         }
         let now = Instant::now();
-        let (mut all, until) = (self.open(), now + OPEN_FOR);
+        let (mut all, until) = (self.open(), now + INVITATION_TTL);
         let mut open = match all.remove(&*invite.key) {
             Some(open) => Open { until, invite, ..open },
             None if all.len() >= OPEN_MAX => return Err(Status::resource_exhausted("too many invitations are open")),

@@ -85,7 +85,7 @@ impl JoinServer {
 
     /// Whether no member can hand over the root key, as after the loss of all units that had it.
     fn lacks_root_key(&self) -> bool {
-        self.requests.keyring().is_sealed() && !crate::keys::has_giver(&self.requests).unwrap_or(false)
+        self.requests.keyring().is_sealed() && !crate::keys::has_root_key_source(&self.requests).unwrap_or(false)
     }
 }
 

@@ -61,16 +61,17 @@ pub(crate) fn has_missed_rotation(requests: &Requests) -> bool {
 }
 
 /// A silent unit counts as a key source for this long, because a newly started node needs seconds to reach a unit behind NAT.
-const GIVER_SILENT_MAX: Duration = Duration::from_secs(10);
+const KEY_SOURCE_SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Whether another reachable unit has the current root key, according to the rows.
-pub(crate) fn has_giver(requests: &Requests) -> Result<bool, ViewFault> {
+pub(crate) fn has_root_key_source(requests: &Requests) -> Result<bool, ViewFault> {
     let (view, consensus) = (&**requests.state(), requests.consensus());
     let WantedRoots { current, next } = WantedRoots::of(view)?;
     for unit in consensus.status().members.iter().filter(|one| one.member.keyed && one.id != consensus.node()) {
         let held = rows::root_held(view, NodeId(unit.id))?;
         let has_key = current.is_none() || held == current || (next.is_some() && held == next);
-        if has_key && consensus.reachability().silent_for(unit.id).is_none_or(|silent| silent < GIVER_SILENT_MAX) {
+        if has_key && consensus.reachability().silent_for(unit.id).is_none_or(|silent| silent < KEY_SOURCE_SILENCE_MAX)
+        {
             return Ok(true);
         }
     }
@@ -194,7 +195,10 @@ impl KeyKeeper {
                 Command::RewrapKeys(Rewrap(rewrapped.collect::<Result<_, _>>()?))
             }
             Step::SignList => {
-                let until = crate::privacy::list_reach(self.view(), self.requests.consensus().progress().time)?;
+                let until = crate::privacy::erasure_list_complete_until(
+                    self.view(),
+                    self.requests.consensus().progress().time,
+                )?;
                 let list = self.requests.sign_erasure_list(until)?;
                 let (listed, network_key) = (list.keys.len() as u64, Tag(list.network_key.0));
                 let signature = list.signature.as_slice().try_into()?;

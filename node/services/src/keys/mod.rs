@@ -9,5 +9,5 @@ mod keeper;
 mod slots;
 
 pub use keeper::{Fetch, KeyKeeper};
-pub(crate) use keeper::{WantedRoots, has_giver, has_missed_rotation, may_fetch};
+pub(crate) use keeper::{WantedRoots, has_missed_rotation, has_root_key_source, may_fetch};
 pub use slots::RootSlots;

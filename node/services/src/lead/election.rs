@@ -31,7 +31,7 @@ fn majority(consensus: &Consensus, status: &Status) -> Result<(), Error> {
 }
 
 /// Returns why this node was not elected, as far as it can tell.
-fn unelected(consensus: &Consensus, status: &Status) -> Error {
+fn election_failure(consensus: &Consensus, status: &Status) -> Error {
     match (status.leader, majority(consensus, status)) {
         (Some(leader), _) => Error::LeaderHeard { leader },
         (None, Err(few)) => few,
@@ -80,7 +80,7 @@ pub async fn stand(
         }
         if Instant::now() >= deadline {
             forced.clear();
-            return Err(unelected(consensus, &now));
+            return Err(election_failure(consensus, &now));
         }
         // Retry, because the other voters may have heard the old leader a moment longer than this node did.
         if tried.elapsed() >= lease {

@@ -104,7 +104,7 @@ impl HandoverDriver for LeadPolicyDriver {
             self.look_for_handover(Instant::now());
         }
         let consensus = self.requests.consensus();
-        consensus.set_wishes(wishes(&policy));
+        consensus.set_leader_preference(wishes(&policy));
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // A sole voter ignores the pause, because no other node could take leadership or give it back.
         consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());

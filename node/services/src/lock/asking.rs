@@ -32,9 +32,9 @@ impl KeeperAddress {
 }
 
 /// A client for unlock servers. It holds the only key that a locked server can use.
-pub struct Asker(pub ClientTls);
+pub struct UnlockClient(pub ClientTls);
 
-impl Asker {
+impl UnlockClient {
     /// Requests the secret from an unlock server. `attempt` must stay the same until the key store is unlocked.
     pub async fn ask(&self, keeper: &KeeperAddress, routers: Vec<String>, attempt: u64) -> Result<Secret, Closure> {
         let secret = self.call(keeper, UnlockRequest { routers, attempt, is_probe: false }).await?;

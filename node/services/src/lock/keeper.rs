@@ -1,7 +1,7 @@
 //! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
 
 use super::book::Book;
-use super::ledger::{Call, Circumstances, Deposit, OPEN_WITHIN_MS, ROUTERS_MAX};
+use super::ledger::{Call, Deposit, OPEN_WITHIN_MS, ROUTERS_MAX, UnlockContext};
 use super::{Locks, Secret};
 use anyhow::ensure;
 use plantao_domain::lock::rows::lock;
@@ -17,7 +17,7 @@ use tracing::{debug, info};
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 const ASK_PAUSE_MIN: Duration = Duration::from_secs(1);
 /// An unlock after a shorter silence sends no e-mail. It is a restart, because no thief could be that fast.
-const SILENCE_TOLD_MS: i64 = 10 * 60_000;
+const SILENCE_NOTIFY_AFTER_MS: i64 = 10 * 60_000;
 /// An unlock server's notes are stale if they lag another's by more than three deposit intervals.
 const STALE_MS: i64 = 3 * 60_000;
 /// The queue fits one e-mail per unit after a shared power cut. Beyond that the oldest is dropped; the ledgers keep the events.
@@ -27,7 +27,7 @@ const SAVE_EVERY: Duration = Duration::from_secs(60);
 
 impl Locks {
     /// Runs the unlock server. Every node runs it, because any node may hold a person's order that is not in the log yet.
-    pub async fn keep_others(self) {
+    pub async fn run_unlock_server(self) {
         let (mut counted, mut saved) = (Instant::now(), None::<Instant>);
         loop {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
@@ -130,7 +130,7 @@ impl Locks {
         if own.zip(least).is_some_and(|(own, least)| own - least > STALE_MS) {
             return Ok(Err(Closure::NoAnswer));
         }
-        let now = Circumstances {
+        let now = UnlockContext {
             now_ms: self.now_ms(),
             is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
             is_running: answers.contains_key(&unit),
@@ -140,7 +140,8 @@ impl Locks {
         let deciding = self.0.book.change(|book| {
             let ledger = book.ledgers.entry(unit).or_default();
             let (answer, is_news) = ledger.answer(deposit, call, now);
-            let since = ledger.heard_ms.filter(|_| ledger.silence_ms > SILENCE_TOLD_MS).map(|heard| self.moment(heard));
+            let since =
+                ledger.heard_ms.filter(|_| ledger.silence_ms > SILENCE_NOTIFY_AFTER_MS).map(|heard| self.moment(heard));
             match (answer, since) {
                 (Err(closure), _) if is_news => {
                     self.announce(book, unit, mail::refused(&name, &at, &call.address, closure))

@@ -133,7 +133,7 @@ pub(super) struct Call {
 
 /// The facts outside the ledger that an unlock decision needs.
 #[derive(Clone, Copy)]
-pub(super) struct Circumstances {
+pub(super) struct UnlockContext {
     pub(super) now_ms: i64,
     pub(super) is_member: bool,
     /// The unit's node has just responded, so the caller must be a clone.
@@ -199,7 +199,7 @@ impl Ledger {
         &mut self,
         deposit: &Deposit,
         call: &Call,
-        now: Circumstances,
+        now: UnlockContext,
     ) -> (Result<Secret, Closure>, bool) {
         self.pass_time(0, now.now_ms);
         let is_repeated =
@@ -233,7 +233,7 @@ impl Ledger {
         &mut self,
         deposit: &Deposit,
         call: &Call,
-        now: Circumstances,
+        now: UnlockContext,
         is_repeated: bool,
     ) -> Result<Secret, Closure> {
         let within_ms = deposit.open_within_ms.into_iter().chain(now.open_within_ms).min().unwrap_or(OPEN_WITHIN_MS);

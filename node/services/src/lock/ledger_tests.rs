@@ -8,7 +8,7 @@ const HOME: &[&str] = &["home"];
 struct Keeper {
     ledger: Ledger,
     deposit: Deposit,
-    now: Circumstances,
+    now: UnlockContext,
     attempt: u64,
 }
 
@@ -23,7 +23,7 @@ impl Keeper {
             opening: 1,
             card_openings: 0,
         };
-        let now = Circumstances { now_ms: START_MS, is_member: true, is_running: false, open_within_ms: None };
+        let now = UnlockContext { now_ms: START_MS, is_member: true, is_running: false, open_within_ms: None };
         let mut ledger = Ledger::default();
         ledger.hear(None, &deposit, "", START_MS);
         Self { ledger, deposit, now, attempt: 0 }
@@ -103,9 +103,9 @@ fn allowance_unlocks_once_within_an_hour_and_the_attempt_can_be_repeated() {
 fn allowance_never_unlocks_a_clone_a_removed_server_or_a_code_only_server() {
     let now = Keeper::new().now;
     for (now, refusal) in [
-        (Circumstances { is_running: true, ..now }, Closure::Copy),
-        (Circumstances { is_member: false, ..now }, Closure::Removed),
-        (Circumstances { open_within_ms: Some(0), ..now }, Closure::CardOnly),
+        (UnlockContext { is_running: true, ..now }, Closure::Copy),
+        (UnlockContext { is_member: false, ..now }, Closure::Removed),
+        (UnlockContext { open_within_ms: Some(0), ..now }, Closure::CardOnly),
     ] {
         let mut keeper = Keeper { now, ..Keeper::new() };
         keeper.order(false);

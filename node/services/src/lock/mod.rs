@@ -18,7 +18,7 @@ mod own;
 mod settings;
 mod warnings;
 
-pub use asking::{Asker, KeeperAddress};
+pub use asking::{KeeperAddress, UnlockClient};
 pub use farewell::Farewell;
 pub(crate) use farewell::closed_at;
 pub(crate) use ledger::{EventKind, Verdict};

@@ -45,10 +45,10 @@ impl Locks {
         let members = self.requests().consensus().status().members;
         let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();
         let answers = self.share(units, nodes).await?;
-        units.iter().map(|unit| Ok((*unit, self.sum_up(*unit, &answers, stolen_ms)?))).collect()
+        units.iter().map(|unit| Ok((*unit, self.summarize_unit(*unit, &answers, stolen_ms)?))).collect()
     }
 
-    fn sum_up(&self, unit: NodeId, answers: &Answers, stolen_ms: Option<i64>) -> Result<Survey, ViewFault> {
+    fn summarize_unit(&self, unit: NodeId, answers: &Answers, stolen_ms: Option<i64>) -> Result<Survey, ViewFault> {
         let notes = |keeper: &NodeId| answers.get(keeper)?.get(&unit).filter(|ledger| ledger.heard_ms.is_some());
         let keepers = self.keepers_of(unit)?;
         let ledgers = Vec::from_iter(answers.keys().filter(|node| **node != unit).filter_map(notes));

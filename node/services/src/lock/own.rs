@@ -6,7 +6,7 @@
 //! ```
 
 use super::ledger::Deposit;
-use super::{Asker, KeeperAddress, Locks, Secret};
+use super::{KeeperAddress, Locks, Secret, UnlockClient};
 use crate::monitoring::board::Fact;
 use futures_util::future::join_all;
 use plantao_client_core::lock::{KeyFolder, Request};
@@ -80,7 +80,7 @@ struct Supplied {
 
 impl Locks {
     /// Maintains this server's own lock. Every unit runs this, because the row must also show when a lock was removed.
-    pub async fn keep_own(self) {
+    pub async fn maintain_own_lock(self) {
         let mut memory = Memory::default();
         loop {
             if let Err(error) = self.look_at_own(&mut memory).await {
@@ -97,7 +97,8 @@ impl Locks {
         };
         let (mut state, tls) = (self.ask_box(&folder, None).await?, &self.0.parts.tls);
         let network = tls.identity().cluster().to_string();
-        let asker = Asker(may_block(|| locked_tls(&state.seed, &network, &self.0.parts.roots, tls.floor().clone()))?);
+        let asker =
+            UnlockClient(may_block(|| locked_tls(&state.seed, &network, &self.0.parts.roots, tls.floor().clone()))?);
         let key = *asker.0.credentials().leaf().key.as_bytes();
         // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
         let is_card_only = self.0.parts.settings.open_within_ms() == Some(0);
@@ -181,7 +182,7 @@ impl Locks {
         Ok(chosen.into_iter().map(|(_, keeper)| keeper).collect())
     }
 
-    async fn supply_all(&self, asker: &Asker, state: &BoxState, memory: &mut Memory) {
+    async fn supply_all(&self, asker: &UnlockClient, state: &BoxState, memory: &mut Memory) {
         let open_within_ms = self.0.parts.settings.open_within_ms();
         let mut supplying = Vec::new();
         for (keeper, secret) in &state.keepers {
@@ -201,7 +202,12 @@ impl Locks {
 
     /// Deposits the secret with one unlock server and probes it. Returns `None` if that server could not unlock the key store
     /// now.
-    async fn supply(&self, asker: &Asker, what: (KeeperAddress, Deposit), last: Option<Supplied>) -> Option<Supplied> {
+    async fn supply(
+        &self,
+        asker: &UnlockClient,
+        what: (KeeperAddress, Deposit),
+        last: Option<Supplied>,
+    ) -> Option<Supplied> {
         let ((keeper, deposit), last) = (&what, last.filter(|last| last.what == what));
         let is_heard = self.requests().consensus().reachability().silent_for(keeper.node).is_none();
         if is_heard && last.as_ref().is_some_and(|last| last.deposited.elapsed() < DEPOSIT_EVERY) {

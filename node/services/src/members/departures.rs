@@ -1,7 +1,7 @@
 //! Counts the files that rely on leaving nodes. A count reads a row for each file of the cluster, so the leader does it here,
 //! separately from the task that changes the membership.
 
-use super::judge::{Files, Haste};
+use super::judge::{Files, RemovalUrgency};
 use super::plan::answering;
 use plantao_domain::layout::{self, ReleaseMember};
 use plantao_domain::{NodeId, UploadId};
@@ -88,7 +88,8 @@ impl Departures {
             // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
             let leaving_for = u64::try_from(consensus.time().millis() - since.millis()).unwrap_or(0);
             let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
-            let files = Files { reliance, haste: if is_lost { Haste::AtOnce } else { Haste::AfterCopying } };
+            let files =
+                Files { reliance, haste: if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying } };
             counted.insert(node, Departure { files, release });
         }
         Ok(counted)

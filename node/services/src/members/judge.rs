@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 /// How soon a membership change removes its nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub enum Haste {
+pub enum RemovalUrgency {
     /// Remove the nodes once other nodes have copied their files.
     #[default]
     AfterCopying,
@@ -28,7 +28,7 @@ pub enum Haste {
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(super) struct Files {
     pub(super) reliance: Reliance,
-    pub(super) haste: Haste,
+    pub(super) haste: RemovalUrgency,
 }
 
 /// The effect of a change that is not refused.
@@ -126,8 +126,8 @@ pub(super) fn judge(
 
     let removes = changes.iter().any(|change| change.to == Standing::Removed) && !planted(Bug::FilesNotAsked);
     let awaited_files = match haste {
-        Haste::AfterCopying if removes => reliance.unsafe_files,
-        Haste::AtOnce if removes && reliance.lost_files > 0 => {
+        RemovalUrgency::AfterCopying if removes => reliance.unsafe_files,
+        RemovalUrgency::AtOnce if removes && reliance.lost_files > 0 => {
             return Err(Refusal::LosesFiles { files: reliance.lost_files });
         }
         _ => 0,

@@ -21,7 +21,7 @@ use tracing::{debug, info};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// A greeting is sent each second and fails after two, so a node was last heard this long before its link counts as down.
-const NOTICED_AFTER: Duration = Duration::from_secs(3);
+const LINK_DOWN_DETECTION_TIME: Duration = Duration::from_secs(3);
 /// The survivor of a quorum recovery needs this long to report its own outage, which shows when the other nodes were lost.
 const OUTAGE_REPORTED_AFTER: Duration = Duration::from_secs(5);
 
@@ -126,7 +126,9 @@ impl LostOutboxes {
             // An incident stays open for a while after its node is back, so only an ended incident is reliable.
             (_, None) => incident.filter(|one| one.ended.is_some()).map(|one| one.since),
         };
-        Ok(since.filter(|since| *since < end).map(|since| Interval { start: earlier(since, NOTICED_AFTER), end }))
+        Ok(since
+            .filter(|since| *since < end)
+            .map(|since| Interval { start: earlier(since, LINK_DOWN_DETECTION_TIME), end }))
     }
 }
 

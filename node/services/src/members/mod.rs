@@ -17,7 +17,7 @@ mod plan;
 mod reconcile;
 mod settings;
 
-pub use judge::{Haste, Refusal};
+pub use judge::{Refusal, RemovalUrgency};
 pub use plan::{Pending, Plan, Step, Wait};
 pub use reconcile::{Forecast, Members, Order};
 pub use settings::MemberSettings;

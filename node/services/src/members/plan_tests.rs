@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::members::Haste;
+use crate::members::RemovalUrgency;
 use Standing::{Learner as L, Removed as R, Voter as V};
 use plantao_node_data::images::keeping::Reliance;
 use plantao_node_raft::consensus::Role;
@@ -55,7 +55,7 @@ fn desired(id: u64, standing: Standing) -> DesiredMember {
 }
 
 /// A count of the files of node `id`: those that lack two sites without it, and those that would be lost.
-fn counted(id: u64, unsafe_files: u64, lost_files: u64, haste: Haste) -> Option<Departure> {
+fn counted(id: u64, unsafe_files: u64, lost_files: u64, haste: RemovalUrgency) -> Option<Departure> {
     let files = Files { reliance: Reliance { unsafe_files, single_files: 0, lost_files }, haste };
     Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
@@ -182,12 +182,12 @@ fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_ar
         plan.pending[0].wait
     };
     assert_eq!(wait(None), Wait::Later);
-    assert_eq!(wait(counted(3, 6, 0, Haste::AfterCopying)), Wait::Copying { files: 6 });
-    assert_eq!(wait(counted(3, 0, 0, Haste::AfterCopying)), Wait::Next);
-    assert_eq!(wait(counted(3, 6, 0, Haste::AtOnce)), Wait::Next, "a lost node is no source");
-    assert_eq!(wait(counted(3, 6, 2, Haste::AtOnce)), Wait::OnlyCopy { files: 2 });
+    assert_eq!(wait(counted(3, 6, 0, RemovalUrgency::AfterCopying)), Wait::Copying { files: 6 });
+    assert_eq!(wait(counted(3, 0, 0, RemovalUrgency::AfterCopying)), Wait::Next);
+    assert_eq!(wait(counted(3, 6, 0, RemovalUrgency::AtOnce)), Wait::Next, "a lost node is no source");
+    assert_eq!(wait(counted(3, 6, 2, RemovalUrgency::AtOnce)), Wait::OnlyCopy { files: 2 });
 
-    wanted.get_mut(&3).unwrap().departure = counted(3, 6, 0, Haste::AfterCopying);
+    wanted.get_mut(&3).unwrap().departure = counted(3, 6, 0, RemovalUrgency::AfterCopying);
     nodes[1].2 = 100;
     let moved = plan(&wanted, &seen(&nodes), SilentVoterPolicy { after: Some(SECOND * 60), ..NEVER }).next;
     assert_eq!(moved, Some(Step::Succeed { old: 2, new: 5, keep_old: true }), "the wait blocks no other change");
@@ -199,7 +199,7 @@ fn below_level_8_a_replacement_waits_until_the_files_are_copied() {
     wanted.get_mut(&4).unwrap().replaces = Some(2);
     let mut next = |unsafe_files| {
         let old = wanted.get_mut(&2).unwrap();
-        (old.exit, old.departure) = (R, counted(2, unsafe_files, 0, Haste::AfterCopying));
+        (old.exit, old.departure) = (R, counted(2, unsafe_files, 0, RemovalUrgency::AfterCopying));
         plan(&wanted, &seen(&FIVE[..4]), NEVER).next
     };
     assert_eq!([next(1), next(0)], [None, Some(Step::Succeed { old: 2, new: 4, keep_old: false })]);

@@ -2,7 +2,7 @@
 //! leader continues where the old one stopped, because both read the same rows.
 
 use super::departures::Departures;
-use super::judge::{Files, Haste, Refusal, Verdict, judge};
+use super::judge::{Files, Refusal, RemovalUrgency, Verdict, judge};
 use super::lost_outboxes::LostOutboxes;
 use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, answers, plan, wanted};
 use plantao_client_core::identity::Identity;
@@ -23,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(300);
 /// Timeout of one membership change. The change may still take effect later, and the next round then sees it.
 const CHANGE_TIME_MAX: Duration = Duration::from_secs(10);
 /// The number of samples of the last log index that are kept to express lag as time. They cover five minutes.
-const ENDS_MAX: usize = 1_000;
+const LOG_END_SAMPLES_MAX: usize = 1_000;
 
 /// Reconciles the membership, and reports the pending steps. Cheap to clone.
 #[derive(Clone)]
@@ -43,7 +43,7 @@ pub struct Order {
     pub version: u32,
     pub reason: String,
     pub allow_fewer_voters: bool,
-    pub haste: Haste,
+    pub haste: RemovalUrgency,
 }
 
 /// The expected effect of an [`Order`].
@@ -117,7 +117,7 @@ impl Members {
         self.leading()?;
         let Preview { layout, before, .. } =
             layout::preview(view, &changes, version, allow_fewer_voters)?.map_err(Refusal::Rules)?;
-        let exit = if haste == Haste::AfterCopying { layout::exit(view)? } else { Standing::Removed };
+        let exit = if haste == RemovalUrgency::AfterCopying { layout::exit(view)? } else { Standing::Removed };
         let mut removed = BTreeSet::new();
         for change in changes.iter_mut().filter(|change| change.to == Standing::Removed) {
             if before.get(&change.node) != Some(&Standing::Removed) {
@@ -125,7 +125,7 @@ impl Members {
                 removed.extend((exit == Standing::Removed).then_some(change.node));
             }
         }
-        let is_counted = !removed.is_empty() && haste != Haste::AcceptingLoss;
+        let is_counted = !removed.is_empty() && haste != RemovalUrgency::AcceptingLoss;
         let reliance = if is_counted { self.reliance(removed).await? } else { Reliance::default() };
 
         let ((status, plan), wanted) = (self.plan()?, self.wanted()?);
@@ -207,7 +207,7 @@ impl Members {
         }
         let now = Instant::now();
         seen.leads_since.get_or_insert(now);
-        if seen.ends.len() == ENDS_MAX {
+        if seen.ends.len() == LOG_END_SAMPLES_MAX {
             seen.ends.pop_front();
         }
         seen.ends.push_back((now, status.last_index));

@@ -98,7 +98,7 @@ impl Overseer {
         }
         for one in found {
             if !oversight::is_raised(self.requests.view(), &one)?
-                || oversight::outgrown(self.requests.view(), &one)?.is_some()
+                || oversight::alert_with_lower_count(self.requests.view(), &one)?.is_some()
             {
                 self.note(from, Vec::new(), Some(self.alert(one))).await?;
             }

@@ -38,7 +38,7 @@ pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
 
 /// Returns the time up to which the erasure list is complete. A recovered cluster may lack erasures, so until that is settled,
 /// this is the time of the last erasure that it knows.
-pub(crate) fn list_reach(view: &dyn View, now: ClusterTime) -> Result<ClusterTime, ViewFault> {
+pub(crate) fn erasure_list_complete_until(view: &dyn View, now: ClusterTime) -> Result<ClusterTime, ViewFault> {
     if !is_list_unchecked(view)? && rows::privacy_head(view)?.hiding.is_empty() {
         return Ok(now);
     }
@@ -59,7 +59,7 @@ pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTi
 
 /// The time of the last rotation that followed an exposure or a loss.
 pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    rotated_at(view, rows::safe_since(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
+    rotated_at(view, rows::first_unexposed_epoch(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
 }
 
 /// Returns when an operator removed the node, or when a restore or a quorum recovery dropped it.

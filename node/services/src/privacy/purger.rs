@@ -66,7 +66,7 @@ impl Purger {
             return Ok(());
         }
         self.requests.forget_patients().await?;
-        self.until(PATIENCE, || Ok(!self.is_another_first()?)).await?;
+        self.until(PATIENCE, || Ok(!self.lower_member_must_purge_first()?)).await?;
         let wanted = purge::wanted(view)?;
         self.purge(wanted, done).await?;
         self.report(wanted.wanted).await?;
@@ -122,7 +122,7 @@ impl Purger {
     }
 
     /// Whether a responding member with a lower node id has not purged yet.
-    fn is_another_first(&self) -> anyhow::Result<bool> {
+    fn lower_member_must_purge_first(&self) -> anyhow::Result<bool> {
         let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
         for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {
             if purge::purged(view, NodeId(member.id))?.number < purge::wanted(view)?.wanted

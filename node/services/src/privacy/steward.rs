@@ -1,7 +1,7 @@
 //! The task that completes a confirmed erasure. It also counts the waiting period of a key rotation.
 
 use plantao_client_core::identity::Identity;
-use plantao_domain::privacy::{self, CountMinutes, DRAINED_MS_MAX, Erase, NoteDrained, Stage, Sweep};
+use plantao_domain::privacy::{self, CountMinutes, DRAINED_REPORT_TTL_MS, Erase, NoteDrained, Stage, Sweep};
 use plantao_domain::waits::{self, DAY_MINUTES, STEP_MINUTES};
 use plantao_domain::{Command, View, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
@@ -87,7 +87,8 @@ impl Steward {
     /// Reports that this unit's outbox is empty. The caller must read `minute` before this function checks the outbox.
     async fn report_drained(&self, due: u64, minute: u64) -> Result<(), Error> {
         let now_ms = self.requests.consensus().time().millis();
-        let is_fresh = |word: rows::Drained| word.minute >= due && now_ms - word.at.millis() < DRAINED_MS_MAX / 2;
+        let is_fresh =
+            |word: rows::Drained| word.minute >= due && now_ms - word.at.millis() < DRAINED_REPORT_TTL_MS / 2;
         let has_reported = rows::drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
         if self.is_unit && !has_reported && self.requests.is_outbox_drained() {
             // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them

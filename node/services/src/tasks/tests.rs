@@ -46,10 +46,10 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
 #[tokio::test(start_paused = true)]
 async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
-    let (made, make) = counted(CALM_AFTER, true);
+    let (made, make) = counted(BACKOFF_RESET_AFTER, true);
     tasks.supervise(Task::Tls, make);
     for _ in 0..5 {
-        sleep(CALM_AFTER + PAUSE_MIN).await;
+        sleep(BACKOFF_RESET_AFTER + PAUSE_MIN).await;
     }
     sleep(PAUSE_MIN).await;
     assert_eq!(made.load(Ordering::Relaxed), 6);

@@ -118,7 +118,7 @@ where
             let mut open = open;
             let answer = match patience {
                 None => answer.await,
-                Some(patience) => patience.wait(answer).await.unwrap_or_else(|| Ok(too_late())),
+                Some(patience) => patience.wait(answer).await.unwrap_or_else(|| Ok(deadline_exceeded_response())),
             };
             open.result = answer.as_ref().map_or("failed", result_of);
             answer
@@ -127,7 +127,7 @@ where
 }
 
 /// Builds the response for a timeout. The request may still take effect, because its handler was cancelled midway.
-fn too_late() -> http::Response<Body> {
+fn deadline_exceeded_response() -> http::Response<Body> {
     worded_status(tonic::Code::DeadlineExceeded, Phrase("service-node-could-not-answer")).into_http()
 }
 

@@ -21,7 +21,7 @@ use std::time::{Duration, Instant, SystemTime};
 const UNIT: &str = "jardins";
 const OTHER_UNIT: &str = "centro";
 /// The demo goes provisional sooner than a real clinic, which waits 10 s so that an election does not make work provisional.
-const SOONER: &str = "outbox.after=1s";
+const SHORT_OUTBOX_DELAY: &str = "outbox.after=1s";
 const DELIVERY_MAX: Duration = Duration::from_secs(30);
 /// The timeout is long enough for a slow machine.
 const WAIT_MAX: Duration = Duration::from_secs(120);
@@ -57,7 +57,7 @@ pub(super) async fn tell(
 
     network.cut_off(at)?;
     wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
-    let work = Box::pin(work_alone(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
+    let work = Box::pin(write_while_cut_off(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
     let text = say!(lang, "demo-provisional-accepted", unit = UNIT);
     teller.detail(&text);
     figures.claim("provisional_work_accepted", work.is_provisional, text);
@@ -93,7 +93,7 @@ pub(super) async fn tell(
 async fn restart_with_relays(network: &mut LocalNetwork) -> anyhow::Result<()> {
     network.stop_all().await?;
     network.use_relays();
-    network.set([super::settings(), vec![SOONER.to_owned()]].concat());
+    network.set([super::settings(), vec![SHORT_OUTBOX_DELAY.to_owned()]].concat());
     network.start_all().await?;
     Ok(network.settle().await?)
 }
@@ -147,7 +147,7 @@ async fn wait_for(
     Ok(began.elapsed())
 }
 
-async fn work_alone(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyhow::Result<Work> {
+async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyhow::Result<Work> {
     let (patient, registered) = register(node, unit, "Marta Queiroz").await?;
     let booked = node.book(booking(patient, slot)?).await?;
     let (note, consent, image) = (Id::random()?, Id::random()?, Id::random()?);

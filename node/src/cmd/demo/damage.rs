@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 const HEALED_MAX: Duration = Duration::from_secs(300);
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 /// The number of chunk files that get a flipped bit.
-const ROTTEN: usize = 10;
+const DAMAGED_FILE_COUNT: usize = 10;
 /// The number of images that are checked concurrently.
 const AT_ONCE: usize = 4;
 /// The length of a chunk's file name, in hexadecimal digits.
@@ -119,7 +119,7 @@ impl Stage {
     /// undone, and the next file is tried.
     pub(super) async fn damage_one(&self) -> anyhow::Result<()> {
         anyhow::ensure!(!self.images.is_empty(), Phrase("server-clinic-no-photograph"));
-        for file in chunk_files(&self.chunks)?.iter().take(2 * ROTTEN) {
+        for file in chunk_files(&self.chunks)?.iter().take(2 * DAMAGED_FILE_COUNT) {
             let before = aside(&self.chunks)?;
             flip(file)?;
             if copies(&self.asked, &self.images, self.node).await?.bad > 0 || aside(&self.chunks)? > before {
@@ -179,11 +179,11 @@ pub(super) async fn lose_directory(
 pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut Account<'_>) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
     let (unit, teller) = (stage.unit.clone(), account.teller);
-    teller.step(&say!(teller.lang, "demo-rot-step", files = ROTTEN, node = unit));
+    teller.step(&say!(teller.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
     // Start with only good copies, so that any damage found later comes from this scenario.
     let before = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let aside_before = aside(&stage.chunks)?;
-    let (count, rotten) = stage.flip_bits(ROTTEN).await?;
+    let (count, rotten) = stage.flip_bits(DAMAGED_FILE_COUNT).await?;
     let begun = Instant::now();
     let now = stage.repair().await?;
     let took = begun.elapsed();

@@ -4,7 +4,7 @@
 use super::internet::Switches;
 use super::room::{Guide, Room};
 use super::teller::Teller;
-use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, ended_by_itself, name, profile_flag, start};
+use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, profile_flag, start, unexpected_exit_error};
 use crate::cmd::ownership::quoted;
 use futures_util::TryStreamExt;
 use plantao_client::import::Importer;
@@ -104,7 +104,7 @@ pub(super) async fn prepare(
         teller.line(&say!(lang, "demo-drill-not-started", why = teller.reason(error)));
     }
     teller.line(&what_to_try(lang, network, day.as_deref(), &switches));
-    Ok(Stage { switches, pages, guide: Guide { printed: teller.take_kept(), ..guide } })
+    Ok(Stage { switches, pages, guide: Guide { printed: teller.take_buffered_output(), ..guide } })
 }
 
 /// Keeps the nodes running, and returns only on an error. The caller handles Ctrl-C.
@@ -125,8 +125,8 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
         stage.pages.iter_mut().try_for_each(|page| page.follow(AWAY))?;
         for (at, reason) in network.fallen_with_reasons().await {
             let node = name(network, at)?;
-            if !is_by_a_visitor(&reason) {
-                return Err(ended_by_itself(&node, reason, teller));
+            if !was_killed_by_visitor(&reason) {
+                return Err(unexpected_exit_error(&node, reason, teller));
             }
             // Without a majority there is no leader until enough nodes have restarted.
             let leader = match tokio::time::timeout(ELECTION, network.leader()).await {
@@ -145,7 +145,7 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
 }
 
 /// Whether a node ended as it does after `kill` or `kill -9`.
-fn is_by_a_visitor(reason: &Error) -> bool {
+fn was_killed_by_visitor(reason: &Error) -> bool {
     matches!(reason, Error::Ended { status, .. } if status.success() || status.signal() == Some(Signal::KILL.as_raw()))
 }
 

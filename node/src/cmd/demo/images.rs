@@ -127,7 +127,7 @@ fn study() -> Bytes {
 }
 
 /// Picks a patient and a unit of the cluster, and records a consent for clinical images.
-async fn consenting(cluster: &Cluster) -> anyhow::Result<(Id, Id, Id)> {
+async fn patient_with_consent(cluster: &Cluster) -> anyhow::Result<(Id, Id, Id)> {
     let request = v1::ListPatientsRequest { read: Some(LINEARIZABLE), page: None };
     let patients: Vec<_> = cluster.patients(request).try_collect().await?;
     let patient = patients.first().context("there is no patient")?;
@@ -153,7 +153,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let killed = name(network, at)?;
     let (teller, lang) = (account.teller, account.teller.lang);
     teller.step(&say!(lang, "demo-upload-step", size = size(lang, LARGE_BYTES as u64), node = killed));
-    let (patient_id, unit_id, consent_id) = consenting(cluster).await?;
+    let (patient_id, unit_id, consent_id) = patient_with_consent(cluster).await?;
     let image_id = Id::random()?;
     let image = NewImage {
         upload_id: upload_id(image_id),

@@ -106,7 +106,7 @@ async fn show(
 ) -> anyhow::Result<ExitCode> {
     let (opened, missing) = open(options, directory)?;
     let network = network.insert(opened);
-    let fall = network.next_fall();
+    let fall = network.next_crash();
     let fallen = if options.once {
         tokio::select! {
             biased;
@@ -122,12 +122,12 @@ async fn show(
             }
         }
     };
-    let reason = network.reason_of_fall(fallen).await;
-    Err(ended_by_itself(&name(network, fallen)?, reason, teller))
+    let reason = network.crash_reason(fallen).await;
+    Err(unexpected_exit_error(&name(network, fallen)?, reason, teller))
 }
 
 /// Builds the error that ends the demo when a node exits unexpectedly.
-fn ended_by_itself(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
+fn unexpected_exit_error(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
     teller.line(&say!(teller.lang, "demo-ended-by-itself", node));
     reason.into()
 }

@@ -43,7 +43,7 @@ impl Teller {
         }
     }
 
-    pub(super) fn take_kept(&self) -> String {
+    pub(super) fn take_buffered_output(&self) -> String {
         self.kept.lock().map(|mut kept| std::mem::take(&mut *kept)).unwrap_or_default()
     }
 

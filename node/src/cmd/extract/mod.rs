@@ -15,7 +15,7 @@ mod output;
 mod walk;
 
 use super::archived::{ArchiveArguments, Progress, zone};
-use super::lacks::{Lacks, Walked};
+use super::lacks::{ChunkScan, Lacks};
 use super::{ConfigArguments, erasures};
 use crate::cmd::node_directory::{NodeDirectory, Reach};
 use anyhow::{Context, ensure};
@@ -81,7 +81,7 @@ impl Extract {
         let mut state = Overlay::new(&state);
         let (changes, hidden) = privacy::hide(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
-        let lacks = Lacks::of(&sources, &replayed, &Walked::default())?;
+        let lacks = Lacks::of(&sources, &replayed, &ChunkScan::default())?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         let until_ms = sources.newest().until_ms.min(self.archive.at.unwrap_or(i64::MAX));
         let source = Source {

@@ -142,7 +142,7 @@ impl<'a> Walk<'a> {
         // Overbookings (encaixes) are written last, because an import makes the later of two overlapping bookings the encaixe.
         for is_encaixe in [false, true] {
             let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;
-            self.found.counts.bookings += self.each_that(prefix::APPOINTMENT, is_due, Self::booking)?;
+            self.found.counts.bookings += self.each_matching(prefix::APPOINTMENT, is_due, Self::booking)?;
         }
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
@@ -161,10 +161,10 @@ impl<'a> Walk<'a> {
         kind: u8,
         write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
     ) -> Result<u64> {
-        self.each_that(kind, |_| true, write)
+        self.each_matching(kind, |_| true, write)
     }
 
-    fn each_that<T: OfPatient + for<'b> Decode<'b, ()>>(
+    fn each_matching<T: OfPatient + for<'b> Decode<'b, ()>>(
         &mut self,
         kind: u8,
         is_due: impl Fn(&T) -> bool,

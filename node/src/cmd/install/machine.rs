@@ -130,7 +130,7 @@ impl MachineArguments {
         config: &'a ConfigArguments,
         console: Console,
     ) -> anyhow::Result<Machine<'a>> {
-        plantao_node_store::crypto::process::close_to_others()
+        plantao_node_store::crypto::process::protect_process_memory()
             .context(Phrase("server-core-dumps-cannot-turned-off"))?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),

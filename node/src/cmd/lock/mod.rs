@@ -64,7 +64,8 @@ struct Unit<'a> {
 }
 
 pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_store::crypto::process::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let config_file = std::path::absolute(&arguments.config)?;
     let found = KeyBox::find(&config_file)?;
     let mut unit = Unit { arguments, config: load(&config_file)?, config_file, console };

@@ -8,7 +8,7 @@
 use super::{Unit, load};
 use crate::cmd::install::{Service, locking};
 use crate::cmd::key_box::{KeyBox, Owner};
-use crate::cmd::ownership::KeepOwner;
+use crate::cmd::ownership::OwnershipGuard;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::place_of;
 use plantao_message::{Phrase, text};
@@ -69,7 +69,7 @@ impl Unit<'_> {
             Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
         }
         open.save()?;
-        let (slots, _owner) = (&self.config.slots, KeepOwner::of(&data));
+        let (slots, _owner) = (&self.config.slots, OwnershipGuard::of(&data));
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {

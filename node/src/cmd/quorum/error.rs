@@ -1,7 +1,7 @@
 //! The reasons to refuse a quorum recovery. Every refusal leaves the directory unchanged.
 
 use plantao_message::{code, text};
-use plantao_node_store::storage::recovery::MarkError;
+use plantao_node_store::storage::recovery::MarkerError;
 
 /// A refusal of `plantaod quorum recover`.
 #[derive(Debug, thiserror::Error)]
@@ -33,7 +33,7 @@ pub(super) enum RecoverError {
     Untrusted { why: String },
     /// A marker file in the directory forbids the recovery.
     #[error(transparent)]
-    Mark(#[from] MarkError),
+    Mark(#[from] MarkerError),
 }
 
 impl RecoverError {

@@ -10,7 +10,7 @@ mod survivor;
 mod tests;
 
 use super::inspect::Output;
-use super::ownership::KeepOwner;
+use super::ownership::OwnershipGuard;
 use super::{ConfigArguments, exit};
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
@@ -31,7 +31,7 @@ use plantao_node_services::survivor::{Order, REASON_BYTES_MAX};
 use plantao_node_store::crypto::StorageSeal;
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_node_store::storage::recovery::{self, BegunRecovery, EntryPlace};
+use plantao_node_store::storage::recovery::{self, PendingRecovery, StoredEntryId};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -85,14 +85,14 @@ struct Recover {
 
 /// The JSON report of a completed quorum recovery.
 #[derive(Serialize)]
-struct Recovered {
+struct RecoveryReport {
     schema_version: u32,
     kind: &'static str,
     cluster: String,
     incarnation: u32,
     node: u64,
     name: String,
-    last: Option<EntryPlace>,
+    last: Option<StoredEntryId>,
     next: Vec<String>,
 }
 
@@ -110,7 +110,7 @@ pub fn run(arguments: &Quorum) -> anyhow::Result<ExitCode> {
 fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = KeepOwner::of(&data);
+    let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let begun = recovery::begun(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.shown(begun);
@@ -149,7 +149,7 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn entry(last: &EntryPlace) -> String {
+fn entry(last: &StoredEntryId) -> String {
     text!("server-entry-of-term", index = last.index, term = last.term).to_string()
 }
 
@@ -208,7 +208,7 @@ fn print(out: &mut impl Write, shown: &Shown) -> std::io::Result<()> {
 fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = KeepOwner::of(&data);
+    let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(told(&error));
@@ -247,9 +247,9 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
 ///
 /// # Errors
 /// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
-pub(super) fn recover_own(config: &Config, order: &Order) -> anyhow::Result<u32> {
+pub(super) fn recover_stopped_node(config: &Config, order: &Order) -> anyhow::Result<u32> {
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = KeepOwner::of(&data);
+    let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(told(&error));
     recovery::check(&data).map_err(|mark| refused(mark.into()))?;
@@ -313,7 +313,7 @@ fn plan(
     asked: &Asked<'_>,
     now: ClusterTime,
     entropy: &dyn Entropy,
-) -> anyhow::Result<BegunRecovery> {
+) -> anyhow::Result<PendingRecovery> {
     ensure!(
         (1..=REASON_BYTES_MAX).contains(&asked.reason.trim().len()),
         text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
@@ -344,11 +344,11 @@ fn plan(
     let actor = Actor { id: asked.by.unwrap_or(node.id), ..node };
     let envelope = node_envelope(identity.node, actor, command, at, entropy);
     let envelope = codec::encode_envelope(&Envelope { proposed_at: at, ..envelope });
-    Ok(BegunRecovery {
+    Ok(PendingRecovery {
         cluster: identity.cluster.to_string(),
         node: us,
         incarnation,
-        base: survivor.last.map(EntryPlace::from),
+        base: survivor.last.map(StoredEntryId::from),
         term: highest.checked_add(1).context(Phrase("server-raft-term-numbers-exhausted"))?,
         payloads: vec![
             offline::alone(us, &member.member)?.to_vec(),
@@ -373,7 +373,7 @@ fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyhow::Result<()> {
+fn report(identity: &NodeIdentity, plan: &PendingRecovery, output: Output) -> anyhow::Result<()> {
     let next = vec![
         "plantaod run".to_owned(),
         "plantao status".to_owned(),
@@ -381,7 +381,7 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
     ];
     let mut out = std::io::stdout();
     if output == Output::Json {
-        let recovered = Recovered {
+        let recovered = RecoveryReport {
             schema_version: 1,
             kind: "recovered",
             cluster: identity.cluster_name.clone(),

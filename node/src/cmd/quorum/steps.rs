@@ -19,7 +19,7 @@ use plantao_message::Phrase;
 use plantao_node_app::app::log_identity;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_node_store::storage::recovery::{self, BegunRecovery};
+use plantao_node_store::storage::recovery::{self, PendingRecovery};
 use plantao_node_store::storage::seal::PayloadSeal;
 use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
 use std::sync::Arc;
@@ -47,7 +47,7 @@ pub(super) type After<'a> = &'a mut dyn FnMut(Step) -> anyhow::Result<()>;
 /// succeeds.
 pub(super) async fn execute(
     data: &DataDir,
-    plan: &BegunRecovery,
+    plan: &PendingRecovery,
     seal: Arc<dyn PayloadSeal>,
     after: After<'_>,
 ) -> anyhow::Result<NodeIdentity> {
@@ -73,7 +73,7 @@ pub(super) async fn execute(
 }
 
 /// The entries of a plan, in order.
-fn entries(plan: &BegunRecovery) -> Vec<LogEntry> {
+fn entries(plan: &PendingRecovery) -> Vec<LogEntry> {
     let first = plan.base.map_or(0, |base| base.index + 1);
     let ids = (first..).map(|index| EntryId { term: plan.term, node: plan.node, index });
     ids.zip(&plan.payloads).map(|(id, payload)| LogEntry { id, payload: payload.clone().into() }).collect()
@@ -82,7 +82,7 @@ fn entries(plan: &BegunRecovery) -> Vec<LogEntry> {
 async fn write_log(
     data: &DataDir,
     identity: &NodeIdentity,
-    plan: &BegunRecovery,
+    plan: &PendingRecovery,
     seal: Arc<dyn PayloadSeal>,
     after: After<'_>,
 ) -> anyhow::Result<()> {
@@ -129,7 +129,7 @@ async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyh
 async fn verify(
     data: &DataDir,
     identity: &NodeIdentity,
-    plan: &BegunRecovery,
+    plan: &PendingRecovery,
     seal: Arc<dyn PayloadSeal>,
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())

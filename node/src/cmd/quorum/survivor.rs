@@ -14,7 +14,7 @@ use plantao_node_store::crypto::StorageSeal;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::rebuild::{self, Options as StateOptions, Start};
-use plantao_node_store::storage::recovery::EntryPlace;
+use plantao_node_store::storage::recovery::StoredEntryId;
 use plantao_node_store::storage::snapshot::Snapshots;
 use plantao_node_store::storage::wal::{EntryId, Wal, WalOptions, WalState};
 use serde::{Deserialize, Serialize};
@@ -50,20 +50,20 @@ pub(super) struct Shown {
     pub(super) name: String,
     pub(super) keyed: bool,
     pub(super) voter: bool,
-    pub(super) last: Option<EntryPlace>,
+    pub(super) last: Option<StoredEntryId>,
     pub(super) last_written_at: Option<String>,
     pub(super) committed_index: u64,
     pub(super) applied_index: u64,
     pub(super) purged_index: u64,
     pub(super) vote_term: u64,
-    pub(super) members: Vec<ShownMember>,
+    pub(super) members: Vec<SurvivorMember>,
     pub(super) changing: bool,
     pub(super) untrusted: Option<String>,
     pub(super) recovery_begun: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct ShownMember {
+pub(super) struct SurvivorMember {
     pub(super) id: u64,
     pub(super) name: String,
     pub(super) peer_address: String,
@@ -145,7 +145,7 @@ impl Survivor {
     /// Builds the report of `quorum show`.
     pub(super) fn shown(&self, recovery_begun: bool) -> Shown {
         let index = |id: Option<EntryId>| id.map_or(0, |id| id.index);
-        let members = self.membership.members.iter().map(|member| ShownMember {
+        let members = self.membership.members.iter().map(|member| SurvivorMember {
             id: member.id,
             name: member.member.name.clone(),
             peer_address: member.member.peer_address.clone(),
@@ -162,7 +162,7 @@ impl Survivor {
             name: self.identity.name.clone(),
             keyed: self.identity.keyed,
             voter: self.membership.member(self.identity.node.0).is_some_and(|member| member.voter),
-            last: self.last.map(EntryPlace::from),
+            last: self.last.map(StoredEntryId::from),
             last_written_at: self.last_time.map(rfc3339),
             committed_index: index(self.log.committed.max(self.applied)),
             applied_index: index(self.applied),

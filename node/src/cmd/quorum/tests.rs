@@ -9,7 +9,7 @@ use plantao_node_app::app::log_identity;
 use plantao_node_raft::consensus::offline::{OfflineMember, OfflineMembership};
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_store::crypto::StorageKey;
-use plantao_node_store::storage::recovery::MarkError;
+use plantao_node_store::storage::recovery::MarkerError;
 use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions, WalState};
 use tempfile::TempDir;
 
@@ -53,8 +53,8 @@ impl Place {
         Self { _dir: dir, data, seal }
     }
 
-    fn plan(&self) -> BegunRecovery {
-        BegunRecovery {
+    fn plan(&self) -> PendingRecovery {
+        PendingRecovery {
             cluster: identity().cluster.to_string(),
             node: US,
             incarnation: 2,
@@ -104,7 +104,7 @@ async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeate
     for (at, stop) in steps.into_iter().enumerate() {
         let place = Place::new().await;
         place.execute(Some(stop)).await.unwrap_err();
-        assert!(matches!(recovery::check(&place.data), Err(MarkError::Unfinished)), "{stop:?}");
+        assert!(matches!(recovery::check(&place.data), Err(MarkerError::Unfinished)), "{stop:?}");
         assert_eq!(recovery::begun(&place.data).unwrap().unwrap(), place.plan());
         let incarnation = NodeIdentity::load(&place.data.identity()).unwrap().incarnation;
         assert_eq!(incarnation, if at == 0 { 1 } else { 2 }, "{stop:?}");
@@ -146,7 +146,7 @@ async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries()
 #[tokio::test]
 async fn a_plan_of_another_node_is_refused() {
     let place = Place::new().await;
-    let plan = BegunRecovery { node: 1, ..place.plan() };
+    let plan = PendingRecovery { node: 1, ..place.plan() };
     execute(&place.data, &plan, place.seal.clone(), &mut |_| Ok(())).await.unwrap_err();
     assert_eq!(NodeIdentity::load(&place.data.identity()).unwrap(), identity());
 }

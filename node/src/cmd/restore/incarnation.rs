@@ -125,7 +125,7 @@ impl Later {
     ) -> anyhow::Result<u64> {
         let mut rows = Overlay::new(restored);
         rows.write(std::mem::take(&mut self.ended));
-        rows.write(privacy::stop_waiting(&rows, at)?);
+        rows.write(privacy::cancel_undecided_erasures(&rows, at)?);
         let (changes, hidden) = privacy::hide(&rows, &sources.erasures().doubted, at)?;
         rows.write(changes);
         for (copy, place) in sources.copies()? {

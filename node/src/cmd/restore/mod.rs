@@ -12,8 +12,8 @@ mod incarnation;
 
 use super::archived::{ArchiveArguments, Progress};
 use super::inspect::Output;
-use super::lacks::{Lacks, Walked};
-use super::ownership::KeepOwner;
+use super::lacks::{ChunkScan, Lacks};
+use super::ownership::OwnershipGuard;
 use super::{ConfigArguments, erasures, init};
 use anyhow::{Context, bail};
 use directory::Unfinished;
@@ -67,7 +67,8 @@ pub struct Restore {
 /// # Errors
 /// The directory is not empty, or the archives lack the requested data. No node is created in these cases.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_store::crypto::process::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Hold };
     let images = if arguments.images_later { Images::Later } else { Images::Now };
     let (config, archive) = (arguments.config.load()?, &arguments.archive);
@@ -87,11 +88,11 @@ pub(super) fn restore(
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
-    let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
-    let (sources, mut walked) = (archive.open(paper, runtime)?, Walked::default());
+    let _owner = OwnershipGuard::of(&DataDir::new(&config.node.data_dir));
+    let (sources, mut walked) = (archive.open(paper, runtime)?, ChunkScan::default());
     let node = NewNode::from_archive(config, &sources, archive.at, choices, |view| {
         if choices.images == Images::Now {
-            walked = Walked::all(&sources, view, &mut store_of(config, &sources)?)?;
+            walked = ChunkScan::all(&sources, view, &mut store_of(config, &sources)?)?;
         }
         Ok(walked.lost_chunks.clone())
     })?;

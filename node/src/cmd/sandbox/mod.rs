@@ -5,7 +5,7 @@ mod client;
 mod machine;
 
 use super::archived::ArchiveArguments;
-use super::lacks::{Lacks, Walked};
+use super::lacks::{ChunkScan, Lacks};
 use super::repositories;
 use super::restore::{Choices, Images, Mailing, NewNode, store_of};
 use anyhow::Context;
@@ -33,7 +33,8 @@ use zeroize::Zeroizing;
 pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     // If memory runs out faster than the node notices, the kernel kills this process first. Some containers forbid this write.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_store::crypto::process::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
     std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
     std::io::stdin().lock().read_line(&mut order)?;
@@ -72,17 +73,17 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
-    keep_restored(&mut order.samples, view);
+    drop_unarchived_samples(&mut order.samples, view);
 
     let chunks_began = Instant::now();
     let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
-    let sampled = Walked::images(&sources, view, is_sample, &mut store_of(&machine.config, &sources)?)?;
+    let sampled = ChunkScan::images(&sources, view, is_sample, &mut store_of(&machine.config, &sources)?)?;
     let chunks_time = chunks_began.elapsed();
     let backups = read_backups(&order.samples.backups, &sources, view)?;
     let backup_files = backup_files(view)?.unwrap_or(0);
     if order.has_all_images {
         let listed = if order.is_handed_over { sources.chunks_in_lists()? } else { sources.listed_chunks()? };
-        Walked::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
+        ChunkScan::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
     Lacks::of(&sources, &node.replayed, &sampled)?;
     let last = rows::audit_newest(view, Some(AuditPlace { index: last_index + 1, ordinal: 0 }), 1)?.pop();
@@ -119,7 +120,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
 }
 
 /// Drops the samples that are newer than the archive. That lag is reported as the RPO, not as a failure.
-fn keep_restored(samples: &mut Samples, view: &dyn View) {
+fn drop_unarchived_samples(samples: &mut Samples, view: &dyn View) {
     let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
     samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
     samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));

@@ -12,7 +12,7 @@ use super::checks;
 use super::disk::{Disk, FileObserver, ReadFailure, Source, is_full};
 use super::error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
 use super::group_sync::{GroupSync, SyncFailure};
-use super::held::{Held, HeldChunk, HeldSummary, Seconds};
+use super::held::{ChunkTotals, Held, HeldChunk, Seconds};
 use super::layout::{Found, Layout, Prepared};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_seal::{CHUNK_BYTES_MAX, chunk_id};
@@ -96,7 +96,7 @@ pub struct Figures {
     pub full: u64,
     /// Whether puts are refused because a sync failed.
     pub poisoned: bool,
-    pub held: HeldSummary,
+    pub held: ChunkTotals,
 }
 
 #[derive(Default)]
@@ -162,14 +162,14 @@ impl ChunkDirectory {
     /// # Errors
     /// Fails if part of the directory cannot be created, read or listed. Bad chunks are only detected later, when read.
     pub fn open(options: DirectoryOptions, clock: SharedClock, entropy: SharedEntropy) -> Result<Self, OpenStoreError> {
-        Self::open_witnessed(options, clock, entropy, None)
+        Self::open_with_observer(options, clock, entropy, None)
     }
 
     /// As [`Self::open`], and reports every later change to `witness`.
     ///
     /// # Errors
     /// As [`Self::open`].
-    pub fn open_witnessed(
+    pub fn open_with_observer(
         options: DirectoryOptions,
         clock: SharedClock,
         entropy: SharedEntropy,
@@ -216,7 +216,7 @@ impl ChunkDirectory {
     /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
     pub fn is_there(&self) -> bool {
         let incarnation = self.life().incarnation;
-        self.layout.is_still(incarnation)
+        self.layout.is_intact_incarnation(incarnation)
     }
 
     /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
@@ -228,7 +228,7 @@ impl ChunkDirectory {
     ///
     /// # Errors
     /// As [`Self::renew`].
-    pub fn disown(&self) -> Result<(), OpenStoreError> {
+    pub fn reset_incarnation(&self) -> Result<(), OpenStoreError> {
         self.layout.forget_incarnation().map_err(OpenStoreError::Directory)?;
         self.renew().map(drop)
     }
@@ -268,7 +268,7 @@ impl ChunkDirectory {
             return Err(PutError::Poisoned);
         }
         let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-        let was_here = self.note_if_here(id, length)?;
+        let was_here = self.confirm_existing_copy(id, length)?;
         if was_here {
             count(&self.counters.found_here);
         } else {
@@ -277,14 +277,14 @@ impl ChunkDirectory {
         }
         // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
         self.sync_partition(&life, id).map_err(|failure| match failure {
-            Unsynced::Lost => PutError::Lost,
-            Unsynced::Here(source) => PutError::Sync(source),
-            Unsynced::Elsewhere => PutError::Poisoned,
+            DirectorySyncError::Lost => PutError::Lost,
+            DirectorySyncError::Here(source) => PutError::Sync(source),
+            DirectorySyncError::Elsewhere => PutError::Poisoned,
         })?;
         Ok(Receipt { id, bytes: length, incarnation: life.incarnation, was_here })
     }
 
-    fn note_if_here(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
+    fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
         let _lock = self.lock(&id);
         match self.inspect_copy(&id, Source::Cached) {
             Copy::Good(_) => {
@@ -353,22 +353,24 @@ impl ChunkDirectory {
         PutError::Sync(source)
     }
 
-    fn sync_partition(&self, life: &DirectoryInstance, id: ChunkId) -> Result<(), Unsynced> {
+    fn sync_partition(&self, life: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
         let number = partition_of(&id);
-        let Some(group) = life.syncs.get(usize::from(number)) else { return Err(Unsynced::Lost) };
+        let Some(group) = life.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
         let path = self.layout.partition(number);
         if planted(Bug::NameNotSynced) {
             return Ok(());
         }
         match group.run(|| self.disk.sync_directory(&path)) {
             Ok(()) => Ok(()),
-            Err(SyncFailure::Here(source)) if source.kind() == io::ErrorKind::NotFound => Err(Unsynced::Lost),
-            Err(SyncFailure::Elsewhere) if !self.layout.is_still(life.incarnation) => Err(Unsynced::Lost),
+            Err(SyncFailure::Here(source)) if source.kind() == io::ErrorKind::NotFound => Err(DirectorySyncError::Lost),
+            Err(SyncFailure::Elsewhere) if !self.layout.is_intact_incarnation(life.incarnation) => {
+                Err(DirectorySyncError::Lost)
+            }
             Err(failure) => {
                 self.poisoned.store(true, Ordering::SeqCst);
                 Err(match failure {
-                    SyncFailure::Here(source) => Unsynced::Here(source),
-                    SyncFailure::Elsewhere => Unsynced::Elsewhere,
+                    SyncFailure::Here(source) => DirectorySyncError::Here(source),
+                    SyncFailure::Elsewhere => DirectorySyncError::Elsewhere,
                 })
             }
         }
@@ -452,8 +454,8 @@ impl ChunkDirectory {
         drop(lock);
         // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
         self.sync_partition(&life, id).map_err(|failure| match failure {
-            Unsynced::Here(source) => RemoveError::Sync(source),
-            Unsynced::Lost | Unsynced::Elsewhere => RemoveError::Poisoned,
+            DirectorySyncError::Here(source) => RemoveError::Sync(source),
+            DirectorySyncError::Lost | DirectorySyncError::Elsewhere => RemoveError::Poisoned,
         })?;
         count(&self.counters.removed);
         Ok(Removal::Removed { bytes: chunk.bytes })
@@ -505,7 +507,7 @@ impl ChunkDirectory {
     }
 
     /// Summarises the copies whose ids begin with the byte `partition`.
-    pub fn partition(&self, partition: u8) -> HeldSummary {
+    pub fn partition(&self, partition: u8) -> ChunkTotals {
         self.held.summary(partition)
     }
 
@@ -610,7 +612,7 @@ impl ChunkDirectory {
 }
 
 /// Why the sync of a partition directory failed.
-enum Unsynced {
+enum DirectorySyncError {
     Lost,
     Here(io::Error),
     Elsewhere,

@@ -40,7 +40,7 @@ pub struct HeldChunk {
 
 /// Totals over the copies of one partition, or of the whole directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct HeldSummary {
+pub struct ChunkTotals {
     pub count: u64,
     pub bytes: u64,
     /// Digest of the set of chunk ids.
@@ -78,8 +78,8 @@ impl Partition {
         self.entries.binary_search_by(|entry| entry.id.as_bytes().cmp(id.as_bytes()))
     }
 
-    fn summary(&self) -> HeldSummary {
-        HeldSummary {
+    fn summary(&self) -> ChunkTotals {
+        ChunkTotals {
             count: self.entries.len() as u64,
             bytes: self.bytes,
             digest: self.digest,
@@ -209,12 +209,12 @@ impl Held {
         self.partition(number).entries.iter().map(|entry| entry.id).collect()
     }
 
-    pub(super) fn summary(&self, number: u8) -> HeldSummary {
+    pub(super) fn summary(&self, number: u8) -> ChunkTotals {
         self.partition(number).summary()
     }
 
-    pub(super) fn total(&self) -> HeldSummary {
-        let mut total = HeldSummary::default();
+    pub(super) fn total(&self) -> ChunkTotals {
+        let mut total = ChunkTotals::default();
         let mut lanes = [0_u64; 4];
         for number in 0..=u8::MAX {
             let part = self.summary(number);

@@ -140,7 +140,7 @@ impl Layout {
     }
 
     /// Whether the directory still has this incarnation and all its partitions.
-    pub(super) fn is_still(&self, incarnation: StoreIncarnation) -> bool {
+    pub(super) fn is_intact_incarnation(&self, incarnation: StoreIncarnation) -> bool {
         matches!(self.read_incarnation(), Ok(Some(here)) if here == incarnation) && self.is_whole()
     }
 
@@ -302,24 +302,24 @@ mod tests {
             (prepared.incarnation, prepared.found)
         };
         let (first, found) = prepare();
-        assert!(found.is_new && layout.is_still(first));
+        assert!(found.is_new && layout.is_intact_incarnation(first));
         let (again, found) = prepare();
         assert!(again == first && !found.is_new);
 
         fs::write(layout.incarnation(), b"no incarnation").unwrap();
-        assert!(!layout.is_still(first));
+        assert!(!layout.is_intact_incarnation(first));
         let (second, found) = prepare();
         assert!(second != first && found.is_new);
 
         fs::remove_dir_all(layout.root()).unwrap();
-        assert!(!layout.is_still(second));
+        assert!(!layout.is_intact_incarnation(second));
         let (third, found) = prepare();
         assert!(third != second && third != first && found.is_new);
 
         fs::remove_dir_all(layout.partition(0xa7)).unwrap();
-        assert!(!layout.is_still(third));
+        assert!(!layout.is_intact_incarnation(third));
         let (fourth, found) = prepare();
-        assert!(fourth != third && found.is_new && layout.is_still(fourth));
+        assert!(fourth != third && found.is_new && layout.is_intact_incarnation(fourth));
     }
 
     /// Two nodes that are given one directory by mistake would count one copy twice.

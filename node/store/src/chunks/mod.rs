@@ -84,7 +84,7 @@ pub use content_type::ContentType;
 pub use directory::{ChunkDirectory, DirectoryOptions, Figures, Presence, Receipt, Removal};
 pub use disk::FileObserver;
 pub use error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
-pub use held::{HeldChunk, HeldSummary};
+pub use held::{ChunkTotals, HeldChunk};
 pub use layout::Found;
 pub use set_digest::{PARTITIONS, SetDigest, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};

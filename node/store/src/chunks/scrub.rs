@@ -23,7 +23,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(60);
 /// How long an idle scrub waits before it looks again.
 const IDLE_WAIT: Duration = Duration::from_secs(60);
 /// How long the scrub waits after a transient read error.
-const UNSURE_WAIT: Duration = Duration::from_secs(5);
+const READ_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ScrubOptions {
@@ -96,7 +96,7 @@ impl Scrub {
                 }
                 Err(GetError::Read { .. } | GetError::Stopped) => {
                     self.due.push_back(id);
-                    return Step::Wait(UNSURE_WAIT);
+                    return Step::Wait(READ_RETRY_DELAY);
                 }
             };
             return Step::Checked { id, fault };

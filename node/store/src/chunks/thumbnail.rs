@@ -10,7 +10,7 @@
 
 mod child;
 
-pub use child::{Making, Thumbnailer, Turn, serve};
+pub use child::{ThumbnailProcess, Thumbnailer, Turn, serve};
 
 use super::content_type::ContentType;
 use zeroize::Zeroizing;
@@ -103,7 +103,7 @@ fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
     }
     let orientation = decoder.exif().and_then(|exif| exif_orientation(exif)).unwrap_or(1);
     let pixels = Zeroizing::new(decoder.decode().map_err(|_| ThumbnailError::Decode)?);
-    let mut shrink = Shrink::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
+    let mut shrink = Downscaler::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
     for row in pixels.chunks_exact(frame.width as usize * 3) {
         shrink.row(row);
     }
@@ -184,7 +184,7 @@ fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
         return Err(ThumbnailError::TooLarge);
     }
     let samples = reader.output_color_type().0.samples();
-    let mut shrink = Shrink::new(width, height).ok_or(ThumbnailError::TooLarge)?;
+    let mut shrink = Downscaler::new(width, height).ok_or(ThumbnailError::TooLarge)?;
     let mut rgb = Zeroizing::new(Vec::new());
     let mut take = |row: &[u8]| {
         rgb.clear();
@@ -228,7 +228,7 @@ fn over_white(pixel: &[u8]) -> [u8; 3] {
 }
 
 /// Downscales an image row by row, with one row of sums. Each target pixel is the mean of the source pixels that it covers.
-struct Shrink {
+struct Downscaler {
     width: u32,
     height: u32,
     target_width: u32,
@@ -240,7 +240,7 @@ struct Shrink {
     rgb: Vec<u8>,
 }
 
-impl Shrink {
+impl Downscaler {
     fn new(width: u32, height: u32) -> Option<Self> {
         let longer = width.max(height);
         if width == 0 || height == 0 || u64::from(width) * 4 > DECODED_BYTES_MAX {

@@ -9,7 +9,7 @@ use std::io;
 
 /// Why the process's memory could not be protected from other processes.
 #[derive(Debug, thiserror::Error)]
-pub enum CloseError {
+pub enum ProcessProtectionError {
     /// The size limit for core dumps could not be set.
     #[error("cannot set the size of core dumps to zero")]
     CoreLimit(#[source] io::Error),
@@ -21,10 +21,10 @@ pub enum CloseError {
 /// Turns core dumps off and marks the process as not dumpable. Call this before reading any key. The size limit alone does not
 /// stop a crash handler that `core_pattern` pipes to. The mark does, and also denies `ptrace` and `/proc/PID/mem` to other
 /// processes of the same user. `/proc/self/fd` then belongs to root, so descriptors must be counted another way.
-pub fn close_to_others() -> Result<(), CloseError> {
+pub fn protect_process_memory() -> Result<(), ProcessProtectionError> {
     setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) })
-        .map_err(|errno| CloseError::CoreLimit(errno.into()))?;
-    set_dumpable_behavior(DumpableBehavior::NotDumpable).map_err(|errno| CloseError::Dumpable(errno.into()))
+        .map_err(|errno| ProcessProtectionError::CoreLimit(errno.into()))?;
+    set_dumpable_behavior(DumpableBehavior::NotDumpable).map_err(|errno| ProcessProtectionError::Dumpable(errno.into()))
 }
 
 #[cfg(test)]
@@ -35,7 +35,7 @@ mod tests {
 
     #[test]
     fn a_protected_process_has_no_core_dumps_and_is_not_dumpable() {
-        close_to_others().unwrap();
+        protect_process_memory().unwrap();
         let limit = getrlimit(Resource::Core);
         assert_eq!((limit.current, limit.maximum), (Some(0), Some(0)));
         assert_eq!(dumpable_behavior().unwrap(), DumpableBehavior::NotDumpable);

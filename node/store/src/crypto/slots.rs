@@ -108,7 +108,7 @@ impl PassphraseCost {
     }
 
     /// Whether the cost is within limits. A slot is untrusted input, and must not exhaust the node's memory.
-    fn is_bearable(self) -> bool {
+    fn is_within_cost_limits(self) -> bool {
         self.memory_kib <= MEMORY_KIB_MAX && self.passes <= 64 && self.lanes <= 64
     }
 }
@@ -441,7 +441,7 @@ impl Head {
             serial: long(60)?,
         };
         // Encoding again also checks the reserved byte and the frame's length.
-        (head.cost.is_bearable() && head.encode() == *bytes).then_some(head)
+        (head.cost.is_within_cost_limits() && head.encode() == *bytes).then_some(head)
     }
 
     fn context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> Context<'a> {

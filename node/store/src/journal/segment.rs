@@ -44,9 +44,9 @@ const FRAME_BYTES_MAX: u32 = 4096;
 const RECENT_MAX: usize = 16_384;
 
 /// The file that records up to which sequence the audit trail has every note. It overrides any segments up to that sequence.
-const BEHIND: &str = "behind";
+const TRAIL_POSITION_FILE: &str = "behind";
 /// Notes per segment when notes are renumbered. Even with the longest notes, such a segment stays within the read limit.
-const MOVED_AT_ONCE: usize = 1_024;
+const MOVED_NOTES_PER_SEGMENT: usize = 1_024;
 
 /// Why the journal cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -134,7 +134,7 @@ fn parse_behind(text: &[u8]) -> Option<u64> {
 }
 
 /// Lists the files that end in `suffix`, and returns their first sequence numbers in order.
-fn firsts_of(directory: &Path, suffix: &str) -> Result<Vec<u64>, JournalError> {
+fn list_first_sequences(directory: &Path, suffix: &str) -> Result<Vec<u64>, JournalError> {
     let mut firsts = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(JournalError::Open)? {
         let name = entry.map_err(JournalError::Open)?.file_name();
@@ -155,12 +155,12 @@ fn copy_path(directory: &Path, first: u64, behind: u64) -> PathBuf {
 }
 
 /// Finishes a renumbering, which a crash may have interrupted. The copies become segments, and the old segments are deleted.
-fn end_move(directory: &Path, behind: u64) -> Result<(), JournalError> {
-    for first in firsts_of(directory, &copy_suffix(behind))? {
+fn finish_renumbering(directory: &Path, behind: u64) -> Result<(), JournalError> {
+    for first in list_first_sequences(directory, &copy_suffix(behind))? {
         let copy = copy_path(directory, first, behind);
         rename_durably(&copy, &segment_path(directory, first)).map_err(JournalError::File)?;
     }
-    for first in firsts_of(directory, ".seg")?.into_iter().filter(|first| *first <= behind) {
+    for first in list_first_sequences(directory, ".seg")?.into_iter().filter(|first| *first <= behind) {
         remove_durably(&segment_path(directory, first)).map_err(JournalError::File)?;
     }
     Ok(())
@@ -174,15 +174,15 @@ impl Segments {
         seal: Box<dyn FnOnce(JournalId) -> JournalSeal + Send>,
     ) -> Result<(JournalId, Self), JournalError> {
         create_dir_durably(&directory).map_err(JournalError::File)?;
-        let behind = match read_bounded(&directory.join(BEHIND), 64) {
+        let behind = match read_bounded(&directory.join(TRAIL_POSITION_FILE), 64) {
             Ok(text) => Some(parse_behind(&text).ok_or(JournalError::Damaged { sequence: 0 })?),
             Err(error) if error.is_not_found() => None,
             Err(error) => return Err(JournalError::File(error)),
         };
         if let Some(behind) = behind {
-            end_move(&directory, behind)?;
+            finish_renumbering(&directory, behind)?;
         }
-        let firsts = firsts_of(&directory, ".seg")?;
+        let firsts = list_first_sequences(&directory, ".seg")?;
         let id_path = directory.join("id");
         let id = match read_bounded(&id_path, 64) {
             Ok(text) => parse_id(&text).ok_or(JournalError::Damaged { sequence: 0 })?,
@@ -224,11 +224,11 @@ impl Segments {
             let (notes, whole) = self.decode(&bytes, first);
             reads += 1;
             // Read again before truncating: a read error may be transient, and truncation is permanent.
-            if reads == READS_MAX || without_room(bytes.get(whole..).unwrap_or_default()).is_empty() {
+            if reads == READS_MAX || trim_preallocation(bytes.get(whole..).unwrap_or_default()).is_empty() {
                 break (bytes, notes, whole);
             }
         };
-        let lost = without_room(bytes.get(whole..).unwrap_or_default());
+        let lost = trim_preallocation(bytes.get(whole..).unwrap_or_default());
         let kept = if lost.is_empty() { bytes.as_slice() } else { bytes.get(..whole).unwrap_or_default() };
         if !lost.is_empty() {
             if !is_last {
@@ -236,7 +236,7 @@ impl Segments {
             }
             let file = OpenOptions::new().write(true).open(&path).map_err(JournalError::Open)?;
             file.set_len(whole as u64).map_err(JournalError::Open)?;
-            let (after, had_whole) = (self.last + notes.len() as u64, has_whole(lost));
+            let (after, had_whole) = (self.last + notes.len() as u64, contains_valid_frame(lost));
             // A torn entry's read was never answered, but a corrupted entry's may have been. The two look alike, so always warn.
             tracing::warn!(
                 after,
@@ -318,19 +318,20 @@ impl Segments {
             note.sequence = number;
         }
         // Delete the copies of an earlier, uncommitted renumbering, so that this one does not adopt them.
-        for first in firsts_of(&self.directory, &copy_suffix(sequence))? {
+        for first in list_first_sequences(&self.directory, &copy_suffix(sequence))? {
             remove_durably(&copy_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
         }
         let mut segments = VecDeque::new();
-        for notes in moved.chunks(MOVED_AT_ONCE) {
+        for notes in moved.chunks(MOVED_NOTES_PER_SEGMENT) {
             let (Some(first), Some(last)) = (notes.first(), notes.last()) else { continue };
             let path = segment_path(&self.directory, first.sequence);
             let bytes: Vec<u8> = notes.iter().flat_map(|note| framed(note, &self.seal)).collect();
             write_durably(&copy_path(&self.directory, first.sequence, sequence), &bytes).map_err(JournalError::File)?;
             segments.push_back(Segment { path, first: first.sequence, last: last.sequence, bytes: bytes.len() as u64 });
         }
-        write_durably(&self.directory.join(BEHIND), behind_text(sequence).as_bytes()).map_err(JournalError::File)?;
-        end_move(&self.directory, sequence)?;
+        write_durably(&self.directory.join(TRAIL_POSITION_FILE), behind_text(sequence).as_bytes())
+            .map_err(JournalError::File)?;
+        finish_renumbering(&self.directory, sequence)?;
         let (found, moved_count) = (self.found, moved.len());
         tracing::warn!(
             found,
@@ -460,13 +461,13 @@ pub fn framed(note: &ReadNote, seal: &JournalSeal) -> Vec<u8> {
 }
 
 /// Strips the preallocated space from the end of `bytes`.
-fn without_room(bytes: &[u8]) -> &[u8] {
+fn trim_preallocation(bytes: &[u8]) -> &[u8] {
     let end = bytes.iter().rposition(|byte| *byte != ROOM).map_or(0, |last| last + 1);
     bytes.get(..end).unwrap_or_default()
 }
 
 /// Whether a record with a valid checksum starts anywhere in `bytes`.
-fn has_whole(bytes: &[u8]) -> bool {
+fn contains_valid_frame(bytes: &[u8]) -> bool {
     (0..bytes.len()).any(|from| {
         let Some((head, body)) = bytes.get(from..).and_then(|rest| rest.split_first_chunk::<8>()) else { return false };
         let [l0, l1, l2, l3, c0, c1, c2, c3] = *head;

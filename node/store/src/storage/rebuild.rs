@@ -220,7 +220,7 @@ pub(crate) fn plan(found: &Findings, owner: &Owner) -> Plan {
 }
 
 /// Compares the engine's meta row with the copy in CHECKPOINT.
-fn judge_meta(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
+fn check_meta_against_checkpoint(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
     let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
     if index(meta) < index(noted) {
         return Err(Distrust::BehindCheckpoint { checkpoint: index(noted), found: index(meta) });
@@ -233,7 +233,7 @@ fn judge_meta(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
 }
 
 /// Compares the row count and content digest of a scan with the meta row.
-fn judge_rows(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
+fn check_scan_against_meta(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
     if found.rows != meta.rows {
         return Err(Distrust::Count { expected: meta.rows, found: found.rows });
     }
@@ -325,7 +325,7 @@ impl Unverified {
         }
         let found = scan(engine, seal, meta, trust).map_err(failed)?;
         *self.cell.checksum() = found.checksum;
-        judge_rows(&found, meta)
+        check_scan_against_meta(&found, meta)
     }
 
     fn tidy(&self, snapshots: &Snapshots) -> Result<(), FsError> {
@@ -458,7 +458,7 @@ impl Opening<'_> {
             }
             Err(error) => return self.rebuild(distrust(&error)).map(Found::Opened),
         };
-        if let Err(reason) = judge_meta(&meta, &record.meta) {
+        if let Err(reason) = check_meta_against_checkpoint(&meta, &record.meta) {
             drop(cell);
             return self.rebuild(reason).map(Found::Opened);
         }

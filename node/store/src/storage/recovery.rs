@@ -17,14 +17,14 @@ const BYTES_MAX: u64 = 1 << 20;
 /// A quorum recovery, recorded before anything else changes, so that repeating it writes exactly the same bytes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct BegunRecovery {
+pub struct PendingRecovery {
     pub cluster: String,
     /// The surviving node.
     pub node: u64,
     /// The new incarnation.
     pub incarnation: u32,
     /// The last entry of the old incarnation; `None` for an empty log.
-    pub base: Option<EntryPlace>,
+    pub base: Option<StoredEntryId>,
     /// The term of the entries that follow `base`, and of the vote.
     pub term: u64,
     /// The payloads of the entries that follow `base`, in order.
@@ -34,21 +34,21 @@ pub struct BegunRecovery {
 /// The JSON form of an [`EntryId`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct EntryPlace {
+pub struct StoredEntryId {
     pub term: u64,
     /// The leader's node id.
     pub node: u64,
     pub index: u64,
 }
 
-impl From<EntryId> for EntryPlace {
+impl From<EntryId> for StoredEntryId {
     fn from(id: EntryId) -> Self {
         Self { term: id.term, node: id.node, index: id.index }
     }
 }
 
-impl From<EntryPlace> for EntryId {
-    fn from(place: EntryPlace) -> Self {
+impl From<StoredEntryId> for EntryId {
+    fn from(place: StoredEntryId) -> Self {
         Self { term: place.term, node: place.node, index: place.index }
     }
 }
@@ -67,7 +67,7 @@ struct Framed<T> {
 
 /// Why a marker file keeps the node from running.
 #[derive(Debug, thiserror::Error)]
-pub enum MarkError {
+pub enum MarkerError {
     /// The cluster continued in a newer incarnation without this node.
     #[error(
         "{}", text!("code-LEFT_OUT_OF_RECOVERY.detail", incarnation))]
@@ -86,7 +86,7 @@ pub enum MarkError {
     File(#[source] FsError),
 }
 
-impl MarkError {
+impl MarkerError {
     /// The number in `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
@@ -101,19 +101,19 @@ impl MarkError {
 /// Fails if a marker file forbids the node to run.
 ///
 /// # Errors
-/// See [`MarkError`].
-pub fn check(data: &DataDir) -> Result<(), MarkError> {
+/// See [`MarkerError`].
+pub fn check(data: &DataDir) -> Result<(), MarkerError> {
     check_superseded(data)?;
-    if begun(data)?.is_some() { Err(MarkError::Unfinished) } else { Ok(()) }
+    if begun(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
 }
 
 /// Fails if a quorum recovery has left this node out of the cluster.
 ///
 /// # Errors
-/// See [`MarkError`].
-pub fn check_superseded(data: &DataDir) -> Result<(), MarkError> {
+/// See [`MarkerError`].
+pub fn check_superseded(data: &DataDir) -> Result<(), MarkerError> {
     match read::<Superseded>(&data.superseded(), "superseded")? {
-        Some(Superseded { incarnation }) => Err(MarkError::Superseded { incarnation }),
+        Some(Superseded { incarnation }) => Err(MarkerError::Superseded { incarnation }),
         None => Ok(()),
     }
 }
@@ -122,15 +122,15 @@ pub fn check_superseded(data: &DataDir) -> Result<(), MarkError> {
 ///
 /// # Errors
 /// The marker file cannot be written.
-pub fn supersede(data: &DataDir, incarnation: u32) -> Result<(), MarkError> {
+pub fn supersede(data: &DataDir, incarnation: u32) -> Result<(), MarkerError> {
     write(&data.superseded(), &Superseded { incarnation })
 }
 
 /// Returns the unfinished quorum recovery, if there is one.
 ///
 /// # Errors
-/// See [`MarkError`].
-pub fn begun(data: &DataDir) -> Result<Option<BegunRecovery>, MarkError> {
+/// See [`MarkerError`].
+pub fn begun(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
     read(&data.recovery(), "recovery")
 }
 
@@ -138,7 +138,7 @@ pub fn begun(data: &DataDir) -> Result<Option<BegunRecovery>, MarkError> {
 ///
 /// # Errors
 /// The marker file cannot be written.
-pub fn begin(data: &DataDir, recovery: &BegunRecovery) -> Result<(), MarkError> {
+pub fn begin(data: &DataDir, recovery: &PendingRecovery) -> Result<(), MarkerError> {
     write(&data.recovery(), recovery)
 }
 
@@ -146,12 +146,12 @@ pub fn begin(data: &DataDir, recovery: &BegunRecovery) -> Result<(), MarkError> 
 ///
 /// # Errors
 /// The marker file cannot be removed.
-pub fn finish(data: &DataDir) -> Result<(), MarkError> {
-    remove_durably(&data.recovery()).map_err(MarkError::File)
+pub fn finish(data: &DataDir) -> Result<(), MarkerError> {
+    remove_durably(&data.recovery()).map_err(MarkerError::File)
 }
 
-fn write<T: Serialize>(path: &Path, content: &T) -> Result<(), MarkError> {
-    write_durably(path, encode(content).as_bytes()).map_err(MarkError::File)
+fn write<T: Serialize>(path: &Path, content: &T) -> Result<(), MarkerError> {
+    write_durably(path, encode(content).as_bytes()).map_err(MarkerError::File)
 }
 
 fn encode<T: Serialize>(content: &T) -> String {
@@ -161,15 +161,15 @@ fn encode<T: Serialize>(content: &T) -> String {
 
 /// Decodes `bytes` as either marker and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
-    let recovery = || Some(encode(&decode::<BegunRecovery>(bytes)?).into_bytes());
+    let recovery = || Some(encode(&decode::<PendingRecovery>(bytes)?).into_bytes());
     recovery().or_else(|| Some(encode(&decode::<Superseded>(bytes)?).into_bytes()))
 }
 
-fn read<T: DeserializeOwned>(path: &Path, file: &'static str) -> Result<Option<T>, MarkError> {
+fn read<T: DeserializeOwned>(path: &Path, file: &'static str) -> Result<Option<T>, MarkerError> {
     match read_bounded(path, BYTES_MAX) {
-        Ok(bytes) => decode(&bytes).map(Some).ok_or(MarkError::Damaged { file }),
+        Ok(bytes) => decode(&bytes).map(Some).ok_or(MarkerError::Damaged { file }),
         Err(error) if error.is_not_found() => Ok(None),
-        Err(error) => Err(MarkError::File(error)),
+        Err(error) => Err(MarkerError::File(error)),
     }
 }
 
@@ -190,31 +190,31 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::new(dir.path());
         check(&data).unwrap();
-        let recovery = BegunRecovery {
+        let recovery = PendingRecovery {
             cluster: "x".to_owned(),
             node: 3,
             incarnation: 2,
-            base: Some(EntryPlace { term: 1, node: 1, index: 9 }),
+            base: Some(StoredEntryId { term: 1, node: 1, index: 9 }),
             term: 4,
             payloads: vec![vec![1, 2], vec![0xff]],
         };
         begin(&data, &recovery).unwrap();
         assert_eq!(begun(&data).unwrap().unwrap(), recovery);
-        assert!(matches!(check(&data), Err(MarkError::Unfinished)));
+        assert!(matches!(check(&data), Err(MarkerError::Unfinished)));
         let good = std::fs::read(data.recovery()).unwrap();
         for at in 0..good.len() * 8 {
             let mut bad = good.clone();
             bad[at / 8] ^= 1 << (at % 8);
-            assert!(decode::<BegunRecovery>(&bad).is_none(), "bit {at}");
+            assert!(decode::<PendingRecovery>(&bad).is_none(), "bit {at}");
         }
         for end in 0..good.len() {
-            assert!(decode::<BegunRecovery>(&good[..end]).is_none(), "cut at {end}");
+            assert!(decode::<PendingRecovery>(&good[..end]).is_none(), "cut at {end}");
         }
         std::fs::write(data.recovery(), &good[..9]).unwrap();
-        assert!(matches!(check(&data), Err(MarkError::Damaged { file: "recovery" })));
+        assert!(matches!(check(&data), Err(MarkerError::Damaged { file: "recovery" })));
         finish(&data).unwrap();
         check(&data).unwrap();
         supersede(&data, 2).unwrap();
-        assert!(matches!(check(&data), Err(MarkError::Superseded { incarnation: 2 })));
+        assert!(matches!(check(&data), Err(MarkerError::Superseded { incarnation: 2 })));
     }
 }

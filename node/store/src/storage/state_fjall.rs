@@ -25,7 +25,7 @@ const MEMTABLE_BYTES: u64 = 2 * 1024 * 1024;
 /// consecutive tables overlap slightly after concurrent writes, and each overlap rewrites a whole table.
 const TABLE_BYTES: u64 = 4 * 1024 * 1024;
 /// The number of level-0 tables that triggers a compaction.
-const NEW_TABLES: u8 = 8;
+const LEVEL0_TABLES_MAX: u8 = 8;
 /// The limit for all memtables together. Above it, the next write waits for the engine's thread, for at most `WAITS_MAX` steps.
 const MEMTABLES_BYTES_MAX: u64 = 32 * 1024 * 1024;
 const WAIT: Duration = Duration::from_millis(10);
@@ -84,7 +84,9 @@ impl FjallEngine {
         if database.keyspace_exists(EARLIER) {
             return Err(EngineError::EarlierLayout);
         }
-        let strategy = Arc::new(Leveled::default().with_table_target_size(TABLE_BYTES).with_l0_threshold(NEW_TABLES));
+        let strategy = Arc::new(
+            Leveled::default().with_table_target_size(TABLE_BYTES).with_l0_threshold(LEVEL0_TABLES_MAX),
+        );
         let options =
             || KeyspaceCreateOptions::default().max_memtable_size(memtable_bytes).compaction_strategy(strategy.clone());
         let tree = |from: &u8| Ok((*from, database.keyspace(&format!("rows-{from:02x}"), options)?));

@@ -229,7 +229,7 @@ impl Wal {
                 }
                 refusal => refusal,
             })?;
-        tail::write_again(&data.log(), watermark.mark().last, seal.as_ref()).map_err(OpenWalError::File)?;
+        tail::rewrite_tail(&data.log(), watermark.mark().last, seal.as_ref()).map_err(OpenWalError::File)?;
         Self::start(data.log(), engine, watermark, seal, options)
     }
 

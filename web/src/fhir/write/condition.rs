@@ -3,7 +3,7 @@
 //! For that reason a POST without a condition derives its id too, and every POST also looks for the ids that the other forms of
 //! the request would have produced.
 
-use super::{Sent, Target, patient, sent};
+use super::{SubmittedResource, Target, patient, sent};
 use crate::fhir::issue::{ERASED_FIX, Issue};
 use crate::fhir::program::{Program, Stored};
 use data_encoding::HEXLOWER;
@@ -24,7 +24,11 @@ use serde_json::{Value, json};
 /// How many patients may have had one identifier, one after another.
 const HOLDERS_MAX: u32 = 8;
 
-pub(super) async fn target(program: &Program, sent: &Sent, asked: &v1::PatientSelection) -> Result<Target, Issue> {
+pub(super) async fn target(
+    program: &Program,
+    sent: &SubmittedResource,
+    asked: &v1::PatientSelection,
+) -> Result<Target, Issue> {
     let person = person_of(sent)?;
     let identifier = own_identifier(sent, &person, asked).ok_or_else(|| {
         Issue::new(
@@ -46,7 +50,7 @@ pub(super) async fn target(program: &Program, sent: &Sent, asked: &v1::PatientSe
 }
 
 /// Chooses the id for an unconditional POST. A family may share an identifier, so the id also depends on name and birth date.
-pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Target, Issue> {
+pub(super) async fn unconditional(program: &Program, sent: &SubmittedResource) -> Result<Target, Issue> {
     let person = person_of(sent)?;
     refuse_copy_of_erased(program, sent).await?;
     let Some(first) = identifiers(sent, &person).into_iter().next() else { return Target::fresh() };
@@ -55,7 +59,7 @@ pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Targ
 }
 
 /// Refuses a resource whose `id` is an erased patient's. A patient without identifiers leaves no erasure token to match.
-async fn refuse_copy_of_erased(program: &Program, sent: &Sent) -> Result<(), Issue> {
+async fn refuse_copy_of_erased(program: &Program, sent: &SubmittedResource) -> Result<(), Issue> {
     let Some(id) = sent.former_id else { return Ok(()) };
     match program.find("Patient", id).await {
         Err(issue) if issue.status == 410 => Err(Issue::new(410, "the patient who had this id was erased", ERASED_FIX)),
@@ -64,12 +68,12 @@ async fn refuse_copy_of_erased(program: &Program, sent: &Sent) -> Result<(), Iss
     }
 }
 
-fn person_of(sent: &Sent) -> Result<v1::Demographics, Issue> {
+fn person_of(sent: &SubmittedResource) -> Result<v1::Demographics, Issue> {
     let Item::Patient(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
     Ok(patient::demographics(said, Default::default()))
 }
 
-fn identifiers(sent: &Sent, person: &v1::Demographics) -> Vec<Value> {
+fn identifiers(sent: &SubmittedResource, person: &v1::Demographics) -> Vec<Value> {
     let listed = sent.members.get("identifier");
     let listed = listed.as_array().into_iter().flatten().take(IDENTIFIERS_MAX);
     let own = listed
@@ -85,7 +89,12 @@ fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics
 }
 
 /// Returns the id derived from the label `own`, or `None` if a patient has it. Refuses a person who was erased under any id.
-async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
+async fn free_id(
+    program: &Program,
+    sent: &SubmittedResource,
+    person: &v1::Demographics,
+    own: String,
+) -> Result<Option<Id>, Issue> {
     let document =
         json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
     let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
@@ -107,7 +116,7 @@ async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own:
 }
 
 /// The system and the value of the identifier that fulfils the condition.
-fn own_identifier(sent: &Sent, person: &v1::Demographics, asked: &v1::PatientSelection) -> Option<Value> {
+fn own_identifier(sent: &SubmittedResource, person: &v1::Demographics, asked: &v1::PatientSelection) -> Option<Value> {
     if !asked.cpf.is_empty() && asked.cpf == person.cpf {
         return Some(json!(["cpf", person.cpf]));
     }

@@ -3,7 +3,7 @@
 //! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
 //! and the web app takes two, so no program can block the uploads of the others.
 
-use super::{REASON, Sent, Target, check_same_patient, patient_id, record, sent};
+use super::{REASON, SubmittedResource, Target, check_same_patient, patient_id, record, sent};
 use crate::fhir::issue::Issue;
 use crate::fhir::program::Program;
 use crate::fhir::reply::Reply;
@@ -31,7 +31,7 @@ const FILE_BYTES_MAX: usize = 16 << 20;
 const DOCUMENT_KINDS: [&str; 4] = ["other", "report", "term", "contract"];
 const PHOTO_KINDS: [&str; 3] = ["exam", "before", "after"];
 
-pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Issue> {
+pub(super) async fn write(program: &Program, mut sent: SubmittedResource) -> Result<Reply, Issue> {
     let mut content = sent.members.get("content");
     let data = content.pointer_mut("/0/attachment").and_then(take_data);
     sent.members.set("content", &Value::Null);
@@ -83,7 +83,7 @@ fn take_data(attachment: &mut Value) -> Option<String> {
 /// Files are immutable, so an update must either repeat the create or match the response to a read.
 fn check_repetition(
     program: &Program,
-    sent: &Sent,
+    sent: &SubmittedResource,
     (said, data): (&Record, Option<String>),
     current: &Content,
 ) -> Result<(), Issue> {

@@ -14,7 +14,7 @@ mod record;
 mod sent;
 mod transaction;
 
-pub(super) use sent::Sent;
+pub(super) use sent::SubmittedResource;
 pub(super) use transaction::transaction;
 
 use super::issue::Issue;
@@ -51,7 +51,7 @@ struct Change {
 /// The inputs for planning the writes of one resource.
 struct Planning<'a> {
     program: &'a Program,
-    sent: &'a Sent,
+    sent: &'a SubmittedResource,
     id: Id,
     current: Option<&'a Content>,
     document: Bytes,
@@ -59,7 +59,7 @@ struct Planning<'a> {
     newcomers: &'a [v1::Patient],
 }
 
-pub(super) async fn one(program: &Program, sent: Sent) -> Result<Reply, Issue> {
+pub(super) async fn one(program: &Program, sent: SubmittedResource) -> Result<Reply, Issue> {
     if sent.kind.family == Family::Document {
         return Box::pin(file::write(program, sent)).await;
     }
@@ -70,7 +70,7 @@ pub(super) async fn one(program: &Program, sent: Sent) -> Result<Reply, Issue> {
     }
 }
 
-async fn attempt(program: &Program, sent: &Sent) -> Result<Reply, Issue> {
+async fn attempt(program: &Program, sent: &SubmittedResource) -> Result<Reply, Issue> {
     let target = Target::of(program, sent).await?;
     let Change { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
     if let (Some(term), Content::Consent(consent @ v1::Consent { revoked: false, .. })) = (&sent.term, &after) {
@@ -102,7 +102,7 @@ async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (
 }
 
 impl Target {
-    async fn of(program: &Program, sent: &Sent) -> Result<Self, Issue> {
+    async fn of(program: &Program, sent: &SubmittedResource) -> Result<Self, Issue> {
         match (sent.id, &sent.condition) {
             (Some(id), _) => Ok(Self { id, stored: program.find(sent.kind.name, id).await? }),
             (None, Some(asked)) => Box::pin(condition::target(program, sent, asked)).await,
@@ -124,7 +124,7 @@ impl Target {
     fn change<'a>(
         &'a self,
         program: &'a Program,
-        sent: &'a Sent,
+        sent: &'a SubmittedResource,
         mut document: String,
         newcomers: &'a [v1::Patient],
     ) -> BoxFuture<'a, Result<Change, Issue>> {
@@ -161,7 +161,7 @@ impl Target {
     }
 
     /// Builds the response from the request. Reading the resource back would cost a second call and an audit trail entry.
-    fn reply(&self, program: &Program, sent: &Sent, after: Content, written: &[Written]) -> Reply {
+    fn reply(&self, program: &Program, sent: &SubmittedResource, after: Content, written: &[Written]) -> Reply {
         let version = written.last().map_or(served::version(&after), |last| last.version);
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
         let mut reply =

@@ -13,7 +13,7 @@ use plantao_proto::public::v1::selected::Content;
 /// The bytes that the member `id` adds to a resource's JSON.
 const ID_BYTES: usize = 44;
 
-pub(in crate::fhir) struct Sent {
+pub(in crate::fhir) struct SubmittedResource {
     pub(super) kind: Type,
     /// The id in the URL of a PUT. `None` for a POST.
     pub(super) id: Option<Id>,
@@ -28,7 +28,7 @@ pub(in crate::fhir) struct Sent {
     version_id: Option<String>,
 }
 
-impl Sent {
+impl SubmittedResource {
     pub(in crate::fhir) fn new(
         kind: Type,
         id: Option<Id>,

@@ -1,6 +1,6 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::{Change, EXISTS, Sent, Target, commit};
+use super::{Change, EXISTS, SubmittedResource, Target, commit};
 use crate::fhir::issue::Issue;
 use crate::fhir::metadata::Family;
 use crate::fhir::program::Program;
@@ -11,7 +11,7 @@ use plantao_proto::public::v1::selected::Content;
 use serde_json::json;
 
 /// The `fullUrl` by which other entries refer to a resource, and the resource.
-type Entry = (Option<String>, Sent);
+type Entry = (Option<String>, SubmittedResource);
 
 pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
     match attempt(program, entries).await {

@@ -4,7 +4,7 @@ use crate::fields::{id_text, visible};
 use crate::pages::agenda_view::View;
 use crate::pages::directory::{Directory, Entry};
 use crate::pages::words;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use axum::body::Bytes;
 use jiff::civil::Date;
@@ -49,7 +49,7 @@ pub(super) struct Card {
 }
 
 pub(super) struct Context<'a> {
-    pub(super) visit: &'a Visit,
+    pub(super) visit: &'a StaffRequest,
     pub(super) directory: &'a Directory,
     pub(super) view: View,
 }
@@ -85,7 +85,7 @@ impl Card {
     }
 
     /// Returns the minutes of `day` that the card covers.
-    pub(super) fn minutes(&self, day: Date, visit: &Visit) -> Range<i64> {
+    pub(super) fn minutes(&self, day: Date, visit: &StaffRequest) -> Range<i64> {
         visit.zone.minute(day, self.during.start)..visit.zone.minute(day, self.during.end)
     }
 
@@ -157,7 +157,7 @@ impl Card {
         }
     }
 
-    fn at(id: String, during: Range<i64>, visit: &Visit) -> Self {
+    fn at(id: String, during: Range<i64>, visit: &StaffRequest) -> Self {
         let day = |ms| visit.zone.day(ms).strftime("%d/%m").to_string();
         let time = match (during.end - during.start) / 60_000 {
             ..when::DAY_MINUTES => visit.zone.span(during.start, during.end),

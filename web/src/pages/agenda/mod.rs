@@ -11,7 +11,7 @@ use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::http::StatusCode;
@@ -42,7 +42,7 @@ enum Row<'a> {
 #[derive(Template)]
 #[template(path = "agenda.html")]
 struct Agenda<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     view: View,
     entries: &'a [Entry],
     chosen: Option<&'a Entry>,
@@ -50,13 +50,13 @@ struct Agenda<'a> {
     columns: Vec<Column<'a>>,
     hours: Range<i64>,
     has_more: bool,
-    undecided: Vec<super::pending::Undecided>,
+    undecided: Vec<super::pending::PendingBooking>,
     receipt: Option<Arc<Receipt>>,
     /// The id and the patient of the booking that the receipt is about.
     changed: (String, String),
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     if visit.units.is_empty() {
         return Err(Problem::new(
             StatusCode::NOT_FOUND,
@@ -127,7 +127,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 }
 
 /// Handles the button *Desfazer* of a receipt.
-pub(super) async fn take_back(visit: Visit) -> Answer {
+pub(super) async fn take_back(visit: StaffRequest) -> Answer {
     match visit.change(undo::last_change(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
@@ -135,7 +135,7 @@ pub(super) async fn take_back(visit: Visit) -> Answer {
 }
 
 /// Reads the view's days from the node in one audited read.
-async fn open(visit: &Visit, view: View) -> Result<v1::OpenAgendaResponse, Problem> {
+async fn open(visit: &StaffRequest, view: View) -> Result<v1::OpenAgendaResponse, Problem> {
     let Range { start: from_ms, end: to_ms } = visit.zone.days(view.first(), view.length())?;
     let request = v1::OpenAgendaRequest { read: Some(LOCAL), unit_id: visit.unit.id.clone(), from_ms, to_ms };
     Ok(visit.cluster.open_agenda(request).await?)
@@ -248,7 +248,7 @@ impl<'a> Agenda<'a> {
 }
 
 impl<'a> Column<'a> {
-    fn of(entry: &Entry, view: View, all: &'a [Card], visit: &Visit) -> Self {
+    fn of(entry: &Entry, view: View, all: &'a [Card], visit: &StaffRequest) -> Self {
         let day: Date = view.day;
         let is_shown = |card: &&Card| card.is_of(entry) && !card.is_cancelled && !card.minutes(day, visit).is_empty();
         let cards: Vec<&Card> = all.iter().filter(is_shown).collect();

@@ -4,13 +4,13 @@ use super::cards::Card;
 use crate::call::Answer;
 use crate::pages::chart_top::Top;
 use crate::pages::held::Held;
-use crate::pages::other_data::InChart;
+use crate::pages::other_data::ImportedColumns;
 use crate::pages::patient_visits::Visits;
 use crate::pages::patients;
 use crate::pages::places::Places;
 use crate::pages::record::Entry;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;
 use plantao_proto::fhir::ALLERGY;
@@ -19,11 +19,11 @@ use plantao_proto::public::v1::{self, GapKind};
 #[derive(Template)]
 #[template(path = "sheet.html")]
 struct Sheet<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     rows: Vec<(Card, Vec<String>)>,
 }
 
-pub(super) async fn show(visit: &Visit, cards: Vec<Card>) -> Answer {
+pub(super) async fn show(visit: &StaffRequest, cards: Vec<Card>) -> Answer {
     let (places, mut rows) = (Places::of(visit).await?, Vec::new());
     for card in cards.into_iter().filter(|card| !card.is_cancelled) {
         let lines = if visit.is_clinician() && !card.is_block {
@@ -39,13 +39,15 @@ pub(super) async fn show(visit: &Visit, cards: Vec<Card>) -> Answer {
     visit.page("Agenda", &Sheet { visit, rows })
 }
 
-async fn allergies(visit: &Visit, places: &Places, card: &Card) -> Result<Vec<String>, Problem> {
+async fn allergies(visit: &StaffRequest, places: &Places, card: &Card) -> Result<Vec<String>, Problem> {
     let patient = patients::get(visit, card.patient.clone()).await?;
     let (patient_id, pinned_kinds) = (patient.stored.id.clone(), vec![ALLERGY.to_owned()]);
     let request = v1::OpenChartRequest { read: Some(LOCAL), patient_id, pinned_kinds, ..Default::default() };
     let mut chart = visit.cluster.open_chart(request).await?;
-    let (held, kept) =
-        (Held::of(visit, places, &patient.id, &mut chart), InChart::of(visit, &patient, &Visits::default()).await?);
+    let (held, kept) = (
+        Held::of(visit, places, &patient.id, &mut chart),
+        ImportedColumns::of(visit, &patient, &Visits::default()).await?,
+    );
     let pinned = std::mem::take(&mut chart.pinned).into_iter().map(|record| Entry::of(visit, places, record)).collect();
     let top = Top::of(visit, &chart, pinned, (&held, &kept));
     let named = |Entry { summary, .. }: &Entry| {

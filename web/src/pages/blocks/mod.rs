@@ -20,7 +20,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -40,12 +40,12 @@ const WEEKDAYS: [&str; 7] = ["seg", "ter", "qua", "qui", "sex", "sáb", "dom"];
 #[derive(Template)]
 #[template(path = "block.html")]
 struct Form<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     directory: Directory,
     existing: Option<Existing>,
     odd_day: Option<OddDay>,
-    in_the_way: Vec<InTheWay>,
+    in_the_way: Vec<ConflictingBooking>,
     /// The number of conflicting bookings in units where this person does not work.
     unseen: usize,
     /// Bookings conflict with the block, perhaps ones that this person cannot see, so the form offers to keep them.
@@ -60,14 +60,14 @@ struct Existing {
     days: usize,
 }
 
-pub(super) struct InTheWay {
+pub(super) struct ConflictingBooking {
     pub(super) id: String,
     pub(super) patient: String,
     pub(super) phones: String,
     pub(super) place: String,
 }
 
-pub(super) async fn form(mut visit: Visit) -> Answer {
+pub(super) async fn form(mut visit: StaffRequest) -> Answer {
     let fields = &mut visit.call.fields;
     if !fields.has("novo") {
         fields.suggest("dia", visit.zone.today());
@@ -96,7 +96,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     )
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     let change = async { if visit.call.fields.has("id") { release(&visit).await } else { block(&visit).await } };
     match visit.change_in_network(change).await {
         Err(problem) => form(visit.with(problem)).await,
@@ -112,7 +112,7 @@ pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTre
     pairs.iter().map(|(id, _)| *id).filter(|_| !directory.rooms.is_empty()).filter(is_everywhere).cloned().collect()
 }
 
-async fn block(visit: &Visit) -> Result<String, Problem> {
+async fn block(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     periods::days(fields)?;
     if let Some(day) = odd_day_of(visit) {
@@ -146,7 +146,7 @@ async fn block(visit: &Visit) -> Result<String, Problem> {
     view.confirm(visit, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
 }
 
-async fn release(visit: &Visit) -> Result<String, Problem> {
+async fn release(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (one_day, series) = find(visit).await?;
     let blocks = if fields.has("todos") { series } else { one_day };
@@ -157,13 +157,13 @@ async fn release(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Returns the form's first or last day if it is probably a typo.
-fn odd_day_of(visit: &Visit) -> Option<Date> {
+fn odd_day_of(visit: &StaffRequest) -> Option<Date> {
     let (first, last) = periods::days(&visit.call.fields).ok()?;
     [first, last].into_iter().find(|day| odd_day::of(visit, *day).is_some() || odd_day::check(visit, *day).is_err())
 }
 
 /// Returns the blocks that the form asks for, in time order. There is at least one.
-fn typed(visit: &Visit, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
+fn typed(visit: &StaffRequest, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
     let fields = &visit.call.fields;
     let entries = match fields.get("de") {
         WHOLE_UNIT => directory.rooms.iter().collect(),
@@ -187,7 +187,7 @@ fn typed(visit: &Visit, directory: &Directory) -> Result<Vec<v1::Block>, Problem
 }
 
 /// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
-async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
+async fn find(visit: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
     let (id, day) = (visit.call.fields.id("id")?, visit.zone.days(visit.call.fields.parsed("dia")?, 1)?);
     // The address may name any day of the week in which the block was shown.
     let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
@@ -200,7 +200,7 @@ async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem
 }
 
 /// Returns the bookings that overlap `blocks` in this person's units, and the number of overlapping bookings in all units.
-async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<(Vec<v1::Appointment>, usize), Problem> {
+async fn bookings_under(visit: &StaffRequest, blocks: &[v1::Block]) -> Result<(Vec<v1::Appointment>, usize), Problem> {
     let request = |unit: &v1::SessionUnit| v1::ListBlockedBookingsRequest {
         read: Some(LOCAL),
         unit_id: unit.id.clone(),
@@ -216,7 +216,10 @@ async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<(Vec<v1::
     Ok((seen, count))
 }
 
-pub(super) async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -> Result<Vec<InTheWay>, Problem> {
+pub(super) async fn name_bookings(
+    visit: &StaffRequest,
+    bookings: &[v1::Appointment],
+) -> Result<Vec<ConflictingBooking>, Problem> {
     if bookings.is_empty() {
         return Ok(Vec::new());
     }
@@ -226,7 +229,7 @@ pub(super) async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -
     let shown = &bookings[..bookings.len().min(NAMES_MAX)];
     let patient_ids = shown.iter().map(|booking| booking.patient_id.clone()).collect();
     let patients = PatientList::read(visit, patient_ids).await?;
-    let named = shown.iter().map(|booking| InTheWay {
+    let named = shown.iter().map(|booking| ConflictingBooking {
         id: id_text(&booking.id),
         patient: patients.name(&booking.patient_id),
         phones: patients.get(&booking.patient_id).map(|one| words::phones(&one.who.phones)).unwrap_or_default(),
@@ -236,7 +239,7 @@ pub(super) async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -
 }
 
 /// "Camila Duarte, 12:00–13:00 em 5 dias, de 21/12/2026 a 25/12/2026"
-fn describe(visit: &Visit, directory: &Directory, blocks: &[v1::Block]) -> String {
+fn describe(visit: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> String {
     let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return String::new() };
     let whose = if of_whole_unit(blocks, directory).contains(&first.id) {
         "Toda a unidade"

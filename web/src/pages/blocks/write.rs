@@ -2,7 +2,7 @@
 
 use crate::pages::occupancy;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::http::StatusCode;
 use futures_util::future::join_all;
 use plantao_client::Error;
@@ -19,7 +19,11 @@ pub(in crate::pages) enum Bookings {
 }
 
 /// Adds the blocks. After a refusal, removes the blocks that were already added.
-pub(in crate::pages) async fn add(visit: &Visit, blocks: &[v1::Block], bookings: Bookings) -> Result<(), Problem> {
+pub(in crate::pages) async fn add(
+    visit: &StaffRequest,
+    blocks: &[v1::Block],
+    bookings: Bookings,
+) -> Result<(), Problem> {
     let request = v1::BlockTimeRequest { keep_bookings: bookings == Bookings::Keep, ..Default::default() };
     let (added, failure) = send(visit, blocks, &request).await;
     let Some((error, during)) = failure else { return Ok(()) };
@@ -29,7 +33,7 @@ pub(in crate::pages) async fn add(visit: &Visit, blocks: &[v1::Block], bookings:
     Err(occupancy::explain(visit, error, during).await)
 }
 
-pub(in crate::pages) async fn remove(visit: &Visit, blocks: &[v1::Block]) -> Result<(), Problem> {
+pub(in crate::pages) async fn remove(visit: &StaffRequest, blocks: &[v1::Block]) -> Result<(), Problem> {
     match send(visit, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
         (_, None) => Ok(()),
         (removed, Some((error, _))) if removed.is_empty() => Err(error.into()),
@@ -39,7 +43,7 @@ pub(in crate::pages) async fn remove(visit: &Visit, blocks: &[v1::Block]) -> Res
 
 /// Stops at the first failure. Returns the blocks that were written, and that failure with its block's time.
 async fn send(
-    visit: &Visit,
+    visit: &StaffRequest,
     blocks: &[v1::Block],
     request: &v1::BlockTimeRequest,
 ) -> (Vec<v1::Block>, Option<(Error, Range<i64>)>) {

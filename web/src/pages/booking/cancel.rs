@@ -8,7 +8,7 @@ use crate::pages::places::Places;
 use crate::pages::{history, patients, words};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_proto::public::v1::{self, AppointmentState};
@@ -19,7 +19,7 @@ const SHOWN_MAX: usize = 104;
 #[derive(Template)]
 #[template(path = "cancel.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     patient: patients::Found,
     rows: Vec<Row>,
@@ -53,7 +53,7 @@ fn is_chosen(fields: &Fields, booking: &v1::Appointment) -> bool {
     fields.all("horario").any(|chosen| chosen == own)
 }
 
-pub(in crate::pages) async fn form(visit: Visit) -> Answer {
+pub(in crate::pages) async fn form(visit: StaffRequest) -> Answer {
     let patient = patients::get(&visit, visit.call.fields.id("paciente")?).await?;
     let wanted = Wanted { coming: SHOWN_MAX, past: 0, has_cancelled: false };
     let Visits { coming: mut rows, more_coming, .. } =
@@ -63,7 +63,7 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
     visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, patient, rows, left_out })
 }
 
-pub(in crate::pages) async fn save(visit: Visit) -> Answer {
+pub(in crate::pages) async fn save(visit: StaffRequest) -> Answer {
     // A booking's page opens this form with a POST, which keeps the reason out of the URL.
     if visit.call.fields.has("abrir") {
         return form(visit).await;
@@ -75,7 +75,7 @@ pub(in crate::pages) async fn save(visit: Visit) -> Answer {
 }
 
 /// Cancels the chosen bookings. A resubmitted form skips the bookings that are already cancelled.
-async fn cancel(visit: &Visit) -> Result<String, Problem> {
+async fn cancel(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let mut chosen = in_unit(visit, &visit.unit, &fields.id("paciente")?).await?;
     chosen.retain(|one| {

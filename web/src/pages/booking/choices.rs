@@ -1,12 +1,12 @@
 //! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
 
-use super::vacancy::{Vacancy, Whom, is_free, nearest};
+use super::vacancy::{BookingSubject, Vacancy, is_free, nearest};
 use crate::fields::id_text;
 use crate::pages::directory::{Directory, Entry};
 use crate::pages::places::Places;
 use crate::pages::{history, occupancy};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
 use plantao_client::services::LOCAL;
@@ -29,10 +29,10 @@ pub(in crate::pages) struct Choices {
 impl Choices {
     /// Computes the choices, and prefills the fields `profissional` and `sala`. Never picks one of several professionals.
     pub(in crate::pages) async fn suggest(
-        visit: &mut Visit,
+        visit: &mut StaffRequest,
         directory: &Directory,
         day: Date,
-        whom: &Whom,
+        whom: &BookingSubject,
     ) -> Result<Self, Problem> {
         let mut choices = Self { guests: guests(visit).await?, ..Self::default() };
         if let [only] = directory.professionals.as_slice()
@@ -89,7 +89,7 @@ fn remedy(rooms: &[(String, String)], times: &[String]) -> String {
     }
 }
 
-async fn guests(visit: &Visit) -> Result<Vec<Entry>, Problem> {
+async fn guests(visit: &StaffRequest) -> Result<Vec<Entry>, Problem> {
     let places = Places::of(visit).await?;
     let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
     let all: Vec<v1::Practitioner> = visit.cluster.practitioners(request).try_collect().await?;

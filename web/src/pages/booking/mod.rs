@@ -15,7 +15,7 @@ use super::{patient_visits, patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
@@ -30,7 +30,7 @@ use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 use series::Series;
-use vacancy::Whom;
+use vacancy::BookingSubject;
 
 /// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
 const TYPED: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
@@ -38,7 +38,7 @@ const TYPED: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "ser
 #[derive(Template)]
 #[template(path = "booking.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     directory: Directory,
     choices: Choices,
@@ -64,11 +64,11 @@ struct Booking {
     lines: Vec<Line>,
 }
 
-pub(super) async fn form(visit: Visit) -> Answer {
+pub(super) async fn form(visit: StaffRequest) -> Answer {
     show(visit, None).await
 }
 
-async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
+async fn show(mut visit: StaffRequest, series: Option<Series>) -> Answer {
     let mut found = None;
     if visit.call.fields.has("id") {
         let id = visit.call.fields.id("id")?;
@@ -85,7 +85,7 @@ async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
     let mut directory = Directory::of(&visit).await?;
     let patient_id =
         found.as_ref().map_or_else(|| visit.call.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
-    let whom = Whom { patient: patient_id, moved: visit.call.fields.id("id").unwrap_or_default() };
+    let whom = BookingSubject { patient: patient_id, moved: visit.call.fields.id("id").unwrap_or_default() };
     let choices = Choices::suggest(&mut visit, &directory, day, &whom).await?;
     let silent = Warning::about_form(&visit).await;
     let patient = patients::get(&visit, whom.patient).await?;
@@ -119,7 +119,7 @@ async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
     visit.page("Agenda", &page)
 }
 
-pub(super) async fn save(mut visit: Visit) -> Answer {
+pub(super) async fn save(mut visit: StaffRequest) -> Answer {
     if let Err(problem) = Box::pin(super::separation::check_form(&visit)).await {
         return form(visit.with(problem)).await;
     }
@@ -151,7 +151,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
 }
 
 /// Returns the booking's unit, if that is another of this person's units.
-async fn other_unit(visit: &Visit, id: &Bytes) -> Option<String> {
+async fn other_unit(visit: &StaffRequest, id: &Bytes) -> Option<String> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let mut answer = visit.cluster.get_appointment(request.clone()).await;
     for unit in &visit.units {
@@ -163,7 +163,7 @@ async fn other_unit(visit: &Visit, id: &Bytes) -> Option<String> {
     visit.units.iter().find(|unit| unit.id == own && own != visit.unit.id).map(|unit| unit.slug.clone())
 }
 
-fn suggest_booking(found: &History, visit: &mut Visit) {
+fn suggest_booking(found: &History, visit: &mut StaffRequest) {
     let (slot, fields) = (found.slot(), &mut visit.call.fields);
     let is_stale = visit.call.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
@@ -186,7 +186,7 @@ fn suggest_booking(found: &History, visit: &mut Visit) {
     fields.suggest("servico", &found.now.service);
 }
 
-fn suggest_rest(visit: &mut Visit) -> Result<(), Problem> {
+fn suggest_rest(visit: &mut StaffRequest) -> Result<(), Problem> {
     let fields = &mut visit.call.fields;
     // "Dados salvos" would read as if the booking were made.
     fields.remove("salvo");
@@ -201,7 +201,7 @@ fn suggest_rest(visit: &mut Visit) -> Result<(), Problem> {
 }
 
 impl Booking {
-    fn of(found: &History, visit: &Visit, names: &Directory) -> Self {
+    fn of(found: &History, visit: &StaffRequest, names: &Directory) -> Self {
         let slot = found.slot();
         let (patient, professional) = (id_text(&found.patient_id), id_text(&slot.practitioner_id));
         Self {

@@ -1,11 +1,11 @@
 //! The sessions that a new booking's form asks for, each with a room. A person sees a series before it is booked.
 
-use super::vacancy::{Vacancy, Whom, is_free};
+use super::vacancy::{BookingSubject, Vacancy, is_free};
 use super::write::typed_slot;
 use crate::pages::directory::Directory;
 use crate::pages::{occupancy, odd_day};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
 use jiff::Span;
@@ -41,7 +41,7 @@ pub(super) struct Session {
 }
 
 impl Series {
-    pub(super) async fn plan(visit: &Visit) -> Result<Self, Problem> {
+    pub(super) async fn plan(visit: &StaffRequest) -> Result<Self, Problem> {
         let (fields, days, directory) = (&visit.call.fields, session_days(visit)?, Directory::of(visit).await?);
         let mut shown = ["hora", "minutos", "profissional"].map(|name| fields.get(name)).join(" ");
         let mut sessions = Vec::new();
@@ -69,7 +69,7 @@ impl Series {
         Ok(Self { sessions, digest: HEXLOWER.encode(&sha256_of(shown.as_bytes())) })
     }
 
-    pub(super) fn needs_preview(&self, visit: &Visit) -> bool {
+    pub(super) fn needs_preview(&self, visit: &StaffRequest) -> bool {
         self.sessions.len() > 1 && visit.call.fields.get("datas") != self.digest
     }
 
@@ -89,9 +89,15 @@ impl Session {
     }
 
     /// Finds the room, and for a series the conflict and its substitutes.
-    async fn place(&mut self, visit: &Visit, directory: &Directory, nth: u8, is_series: bool) -> Result<(), Problem> {
+    async fn place(
+        &mut self,
+        visit: &StaffRequest,
+        directory: &Directory,
+        nth: u8,
+        is_series: bool,
+    ) -> Result<(), Problem> {
         let (fields, chosen) = (&visit.call.fields, self.slot.room_id.clone());
-        let whom = Whom { patient: fields.id("paciente")?, moved: self.id.clone() };
+        let whom = BookingSubject { patient: fields.id("paciente")?, moved: self.id.clone() };
         let mut vacancy = Vacancy::of(visit, &self.slot, &whom).await?;
         let best = vacancy.room(&chosen)?;
         if is_series && !is_free(best) {
@@ -119,7 +125,7 @@ impl Session {
     }
 }
 
-fn session_days(visit: &Visit) -> Result<Vec<Date>, Problem> {
+fn session_days(visit: &StaffRequest) -> Result<Vec<Date>, Problem> {
     let fields = &visit.call.fields;
     let first: Date = fields.parsed("dia")?;
     odd_day::check(visit, first)?;

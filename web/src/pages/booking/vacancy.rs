@@ -2,14 +2,14 @@
 
 use crate::pages::grid;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 
 /// The patient and the booking for which a free time is sought.
-pub(in crate::pages) struct Whom {
+pub(in crate::pages) struct BookingSubject {
     pub(in crate::pages) patient: Bytes,
     /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
     pub(in crate::pages) moved: Bytes,
@@ -18,13 +18,17 @@ pub(in crate::pages) struct Whom {
 pub(in crate::pages) struct Vacancy {
     /// The rooms, best first.
     pub(super) rooms: Vec<v1::FreeRoom>,
-    /// The slot of [`Whom::moved`], if that booking exists.
+    /// The slot of [`BookingSubject::moved`], if that booking exists.
     pub(super) own: Option<v1::Slot>,
 }
 
 impl Vacancy {
     /// Reads the free times on the day of `wanted`. The room in `wanted` is ignored.
-    pub(in crate::pages) async fn of(visit: &Visit, wanted: &v1::Slot, whom: &Whom) -> Result<Self, Problem> {
+    pub(in crate::pages) async fn of(
+        visit: &StaffRequest,
+        wanted: &v1::Slot,
+        whom: &BookingSubject,
+    ) -> Result<Self, Problem> {
         let day = visit.zone.day(wanted.start_ms);
         let (midnight_ms, hours) = (visit.zone.days(day, 1)?.start, grid::hours_left(&visit.zone, day));
         let [from_ms, to_ms] = [hours.start.min(hours.end), hours.end].map(|minute| midnight_ms + minute * 60_000);
@@ -58,7 +62,11 @@ pub(super) fn is_free(room: &v1::FreeRoom) -> bool {
 }
 
 /// Gives a slot a room if the form has left that open. A booking that is moved keeps its own if it can.
-pub(in crate::pages) async fn with_room(visit: &Visit, slot: v1::Slot, whom: &Whom) -> Result<v1::Slot, Problem> {
+pub(in crate::pages) async fn with_room(
+    visit: &StaffRequest,
+    slot: v1::Slot,
+    whom: &BookingSubject,
+) -> Result<v1::Slot, Problem> {
     if !slot.room_id.is_empty() {
         return Ok(slot);
     }

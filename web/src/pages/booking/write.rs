@@ -1,12 +1,12 @@
 //! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
 
 use super::series::Series;
-use super::vacancy::{Whom, with_room};
+use super::vacancy::{BookingSubject, with_room};
 use crate::pages::agenda_view::View;
 use crate::pages::{history, occupancy, odd_day, undo, words};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
@@ -18,7 +18,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 
 /// Makes the change that the pressed button asks for, and returns the next URL.
-pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn change(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (appointment_id, seen_version) = (fields.id("id")?, fields.parsed("versao")?);
     if fields.has("voltar") {
@@ -44,7 +44,8 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
         if day != visit.zone.day(slot.start_ms) {
             odd_day::check(visit, day)?;
         }
-        slot = with_room(visit, typed_slot(visit, day)?, &Whom { patient: patient_id, moved: id.clone() }).await?;
+        slot = with_room(visit, typed_slot(visit, day)?, &BookingSubject { patient: patient_id, moved: id.clone() })
+            .await?;
         let (slot, encaixe_reason) = (Some(slot.clone()), fields.get("encaixe").to_owned());
         let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
         ("Remarcado", visit.cluster.move_appointment(request).await)
@@ -67,7 +68,7 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
-async fn is_done(visit: &Visit, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
+async fn is_done(visit: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
     visit.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let Ok(Some(now)) = visit.cluster.get_appointment(request).await.map(|found| found.appointment) else {
@@ -81,7 +82,7 @@ async fn is_done(visit: &Visit, id: &Bytes, seen_version: u32, slot: &v1::Slot) 
     is_as_asked && seen_version.checked_add(1) == Some(now.version)
 }
 
-fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
+fn amendment(visit: &StaffRequest) -> Option<(&'static str, Amendment)> {
     let fields = &visit.call.fields;
     match fields.get("corrigir") {
         "servico" => Some(("Serviço corrigido", Amendment::Service(fields.get("servico").to_owned()))),
@@ -92,7 +93,7 @@ fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
 }
 
 /// Books each session whose time is free. Ids derive from the form's id, so a resubmission books nothing twice.
-pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Problem> {
+pub(super) async fn book(visit: &StaffRequest, series: &Series) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     crate::pages::death::check_booking(visit).await?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
@@ -157,7 +158,7 @@ pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Probl
 }
 
 /// Checks that a resubmitted form has the same service. The service is encrypted, so the rules would treat any form as a retry.
-async fn check_repetition(visit: &Visit, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
+async fn check_repetition(visit: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
     visit.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };
     let stored = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
@@ -173,7 +174,7 @@ fn interrupted(booked: usize, error: &Error) -> Problem {
     Problem { code: error.code(), ..problem }
 }
 
-pub(in crate::pages) fn typed_slot(visit: &Visit, day: Date) -> Result<v1::Slot, Problem> {
+pub(in crate::pages) fn typed_slot(visit: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
     let fields = &visit.call.fields;
     let start_ms = visit.zone.instant(day, fields.parsed("hora")?)?;
     Ok(v1::Slot {

@@ -3,7 +3,7 @@
 use super::job::DOWNLOADED_ROWS_MAX;
 use super::words;
 use crate::imports::Job;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::import::intake::Fault;
@@ -50,7 +50,7 @@ enum Other {
 }
 
 impl<'a> Findings<'a> {
-    pub(super) fn of(visit: &Visit, job: &Job, report: &'a ImportReport) -> Self {
+    pub(super) fn of(visit: &StaffRequest, job: &Job, report: &'a ImportReport) -> Self {
         Self { report, job_id: job.id, is_clinician: visit.is_clinician() }
     }
 

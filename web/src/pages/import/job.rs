@@ -4,9 +4,9 @@ use super::findings::Findings;
 use super::form::{self, Doubt, Offer, Part};
 use super::{TITLE, check_role, words};
 use crate::call::Answer;
-use crate::imports::{Advance, Choices, Job, Stage, State, Step};
+use crate::imports::{Choices, ImportProgress, Job, Stage, State, Step};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
@@ -30,13 +30,13 @@ pub(super) const DOWNLOADED_ROWS_MAX: usize = 20_000;
 struct Working<'a> {
     job: &'a Job,
     step: Step,
-    advance: Advance,
+    advance: ImportProgress,
 }
 
 #[derive(Template)]
 #[template(path = "import_preview.html")]
 struct Preview<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     job: &'a Job,
     revision: u32,
     choices: &'a Choices,
@@ -63,7 +63,7 @@ pub(super) fn address(job: &Job) -> String {
     format!("/importacao?id={}", job.id)
 }
 
-pub(crate) async fn show(mut visit: Visit) -> Answer {
+pub(crate) async fn show(mut visit: StaffRequest) -> Answer {
     let job = match find(&visit) {
         Ok(job) => job,
         Err(problem) => return super::show(visit.with(problem)).await,
@@ -90,7 +90,7 @@ pub(crate) async fn show(mut visit: Visit) -> Answer {
     }
 }
 
-pub(crate) async fn act(visit: Visit) -> Answer {
+pub(crate) async fn act(visit: StaffRequest) -> Answer {
     match change(&visit) {
         Ok(next) => Ok(visit.redirect(&next).into_response()),
         Err(problem) => show(visit.with(problem)).await,
@@ -98,7 +98,7 @@ pub(crate) async fn act(visit: Visit) -> Answer {
 }
 
 /// Downloads the refused rows of one table, each with its reason.
-pub(crate) async fn download(visit: Visit) -> Answer {
+pub(crate) async fn download(visit: StaffRequest) -> Answer {
     let (job, part): (_, u32) = (find(&visit)?, visit.call.fields.parsed("parte")?);
     let (Stage::Previewed { report, .. } | Stage::Done(report)) = job.state().stage else {
         return Err(Problem::not_found());
@@ -118,7 +118,7 @@ pub(crate) async fn download(visit: Visit) -> Answer {
 }
 
 /// Finds this session's job. Another person's job gets the same error as a job that never existed.
-fn find(visit: &Visit) -> Result<Arc<Job>, Problem> {
+fn find(visit: &StaffRequest) -> Result<Arc<Job>, Problem> {
     check_role(visit)?;
     let id = visit.call.fields.parsed("id").ok();
     id.and_then(|id| visit.call.app.imports.get(id, visit.token())).ok_or_else(|| {
@@ -129,7 +129,7 @@ fn find(visit: &Visit) -> Result<Arc<Job>, Problem> {
 }
 
 /// Returns the address of the next page.
-fn change(visit: &Visit) -> Result<String, Problem> {
+fn change(visit: &StaffRequest) -> Result<String, Problem> {
     let job = find(visit)?;
     match visit.call.fields.get("acao") {
         "descartar" => {
@@ -142,7 +142,7 @@ fn change(visit: &Visit) -> Result<String, Problem> {
     Ok(address(&job))
 }
 
-fn proceed(visit: &Visit, job: &Arc<Job>, action: &str) -> Result<(), Problem> {
+fn proceed(visit: &StaffRequest, job: &Arc<Job>, action: &str) -> Result<(), Problem> {
     let (state, seen): (_, u32) = (job.state(), visit.call.fields.parsed("previa")?);
     let report = match &state.stage {
         Stage::Previewed { .. } if state.revision != seen && action == "importar" => {
@@ -180,17 +180,17 @@ fn proceed(visit: &Visit, job: &Arc<Job>, action: &str) -> Result<(), Problem> {
 }
 
 /// "The same person" registers and then merges. A dry run does not try the merge, and without it a duplicate would stay.
-fn may_merge(visit: &Visit) -> bool {
+fn may_merge(visit: &StaffRequest) -> bool {
     visit.has_role(Kind::Manager)
 }
 
-fn cluster_for(visit: &Visit, choices: &Choices) -> Result<Cluster, Problem> {
+fn cluster_for(visit: &StaffRequest, choices: &Choices) -> Result<Cluster, Problem> {
     let unit = visit.units.iter().find(|unit| unit.slug == choices.unit).ok_or_else(Problem::denied)?;
     Ok(visit.importing_in(unit)?)
 }
 
 impl<'a> Preview<'a> {
-    fn of(visit: &'a Visit, job: &'a Job, state: &'a State, report: Option<&'a ImportReport>) -> Self {
+    fn of(visit: &'a StaffRequest, job: &'a Job, state: &'a State, report: Option<&'a ImportReport>) -> Self {
         Self {
             visit,
             job,
@@ -252,16 +252,16 @@ impl Working<'_> {
     /// Returns the number of finished items and the total.
     const fn rows(&self) -> Option<(u64, u64)> {
         match self.advance {
-            Advance::Rows { done, total, .. } => Some((done, total)),
-            Advance::Waiting | Advance::Reading => None,
+            ImportProgress::Rows { done, total, .. } => Some((done, total)),
+            ImportProgress::Waiting | ImportProgress::Reading => None,
         }
     }
 
     fn sentence(&self) -> String {
         let (done, total, elapsed) = match self.advance {
-            Advance::Waiting => return "Esperando outra importação terminar.".to_owned(),
-            Advance::Reading => return "Lendo o arquivo.".to_owned(),
-            Advance::Rows { done, total, since } => (done, total, since.elapsed()),
+            ImportProgress::Waiting => return "Esperando outra importação terminar.".to_owned(),
+            ImportProgress::Reading => return "Lendo o arquivo.".to_owned(),
+            ImportProgress::Rows { done, total, since } => (done, total, since.elapsed()),
         };
         let counted = format!("{} de {}.", words::number(done), words::items(total));
         if done == 0 || elapsed < MEASURED_MIN {

@@ -14,8 +14,8 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::imports::{Choices, FILE_BYTES_MAX, Job, Stage};
 use crate::problem::Problem;
-use crate::upload::{self, Unread, Upload};
-use crate::visit::Visit;
+use crate::upload::{self, UnreadBody, Upload};
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -33,7 +33,7 @@ const LISTED: u32 = 20;
 #[derive(Template)]
 #[template(path = "import.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     /// Why no file can be imported now.
     obstacle: Option<Problem>,
@@ -43,7 +43,7 @@ struct Page<'a> {
     tasks: tasks::Tasks,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let token = HEXLOWER.decode(visit.call.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
     let (imports, obstacle) = match visit.check_network() {
@@ -63,7 +63,7 @@ pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
     }
 }
 
-async fn start(visit: &mut Visit, unread: Unread) -> Result<String, Problem> {
+async fn start(visit: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
     check_role(visit)?;
     visit.check_network()?;
     // The rest of the form is a few hundred bytes.
@@ -83,17 +83,17 @@ async fn start(visit: &mut Visit, unread: Unread) -> Result<String, Problem> {
     Ok(job::address(&job))
 }
 
-fn check_role(visit: &Visit) -> Result<(), Problem> {
+fn check_role(visit: &StaffRequest) -> Result<(), Problem> {
     if visit.offers("/importar") { Ok(()) } else { Err(Problem::denied()) }
 }
 
-async fn list(visit: &Visit, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
+async fn list(visit: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
     let request = v1::ListImportsRequest { read: Some(LOCAL), page: Some(v1::Page { size, token }) };
     Ok(visit.importing_in(&visit.unit)?.list_imports(request).await?)
 }
 
 /// Returns the source names of recent imports. Errors are ignored, because the preview is useful without the names.
-async fn recent_sources(visit: &Visit) -> Vec<String> {
+async fn recent_sources(visit: &StaffRequest) -> Vec<String> {
     let imports = list(visit, LISTED, Bytes::new()).await.unwrap_or_default().imports;
     let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);
     names.filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()

@@ -5,7 +5,7 @@ use crate::fields::id_text;
 use crate::import_tasks;
 use crate::pages::patients;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_proto::public::v1::{self, HeldReason};
@@ -31,7 +31,7 @@ pub(super) struct Tasks {
 }
 
 impl Tasks {
-    pub(super) async fn of(visit: &Visit) -> Result<Self, Problem> {
+    pub(super) async fn of(visit: &StaffRequest) -> Result<Self, Problem> {
         if !visit.is_clinician() {
             return Ok(Self::default());
         }
@@ -55,7 +55,7 @@ impl Tasks {
     }
 }
 
-pub(crate) async fn approve(visit: Visit) -> Answer {
+pub(crate) async fn approve(visit: StaffRequest) -> Answer {
     if !visit.is_clinician() {
         return Err(Problem::denied());
     }

@@ -5,7 +5,7 @@ use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -24,7 +24,7 @@ const PAGES_MAX: usize = 50;
 #[derive(Template)]
 #[template(path = "import_undo.html")]
 struct Page<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     import: v1::Import,
     /// The items that the undo changes.
     steps: Vec<Line>,
@@ -40,7 +40,7 @@ struct Line {
     unnamed: u64,
 }
 
-pub(crate) async fn show(visit: Visit) -> Answer {
+pub(crate) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     visit.check_network()?;
     let id: Id = visit.call.fields.parsed("id")?;
@@ -54,7 +54,7 @@ pub(crate) async fn show(visit: Visit) -> Answer {
     visit.page(TITLE, &Page { visit: &visit, import, steps, left })
 }
 
-pub(crate) async fn apply(visit: Visit) -> Answer {
+pub(crate) async fn apply(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     match visit.change_in_network(undo(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
@@ -62,7 +62,7 @@ pub(crate) async fn apply(visit: Visit) -> Answer {
     }
 }
 
-async fn undo(visit: &Visit) -> Result<String, Problem> {
+async fn undo(visit: &StaffRequest) -> Result<String, Problem> {
     let (id, imports): (Id, _) = (visit.call.fields.parsed("id")?, &visit.call.app.imports);
     if imports.of_session(visit.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
         let what = "Você tem uma importação em andamento.";
@@ -82,7 +82,7 @@ async fn undo(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("/importar/desfazer?id={id}"))
 }
 
-async fn find(visit: &Visit, id: Id) -> Result<v1::Import, Problem> {
+async fn find(visit: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
     let mut token = Bytes::new();
     for _ in 0..PAGES_MAX {
         let page = list(visit, PAGE_SIZE, token).await?;
@@ -97,7 +97,7 @@ async fn find(visit: &Visit, id: Id) -> Result<v1::Import, Problem> {
     Err(Problem::not_found())
 }
 
-async fn lines(visit: &Visit, counts: Vec<&v1::UndoCount>) -> Result<Vec<Line>, Problem> {
+async fn lines(visit: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<Line>, Problem> {
     let mut lines = Vec::new();
     for count in counts {
         let mut links = match count.kind() {
@@ -113,12 +113,12 @@ async fn lines(visit: &Visit, counts: Vec<&v1::UndoCount>) -> Result<Vec<Line>, 
     Ok(lines)
 }
 
-async fn patient_links(visit: &Visit, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+async fn patient_links(visit: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
     let patients = PatientList::read(visit, ids.iter().cloned().collect()).await?;
     Ok(ids.iter().map(|id| (patients.name(id), format!("/paciente?id={}", id_text(id)))).collect())
 }
 
-async fn booking_links(visit: &Visit, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+async fn booking_links(visit: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
     let (cluster, mut bookings) = (visit.in_whole_network()?, Vec::new());
     for id in ids {
         let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };

@@ -2,11 +2,11 @@
 
 use super::card::{APPLY, Card, Case, Discard, Side};
 use crate::fields::id_text;
-use crate::pages::booking::vacancy::{Vacancy, Whom, nearest};
+use crate::pages::booking::vacancy::{BookingSubject, Vacancy, nearest};
 use crate::pages::directory::Directory;
 use crate::pages::{history, words};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use jiff::civil::{Date, Weekday};
 use plantao_message::code;
@@ -121,13 +121,13 @@ fn given_up(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> 
     (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
 }
 
-pub(super) fn whom(content: &v1::PendingContent) -> Whom {
+pub(super) fn whom(content: &v1::PendingContent) -> BookingSubject {
     let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
-    Whom { patient: content.patient_id.clone(), moved }
+    BookingSubject { patient: content.patient_id.clone(), moved }
 }
 
 /// Fills in the form for another time with all of the wanted slot but its hour.
-pub(super) fn suggest_fields(visit: &mut Visit, content: &v1::PendingContent) {
+pub(super) fn suggest_fields(visit: &mut StaffRequest, content: &v1::PendingContent) {
     let slot = content.wanted.as_ref().and_then(|wanted| wanted.slot.clone()).unwrap_or_default();
     let fields = &mut visit.call.fields;
     if fields.has("livre") {
@@ -192,7 +192,7 @@ fn current_side(case: &Case<'_>, current: &v1::Appointment, names: &Directory) -
     }
 }
 
-fn described(visit: &Visit, booking: &v1::Appointment, names: &Directory) -> String {
+fn described(visit: &StaffRequest, booking: &v1::Appointment, names: &Directory) -> String {
     let place = history::place(visit, names, &booking.slot.clone().unwrap_or_default());
     let state =
         if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state(booking.state()).0 };
@@ -213,7 +213,11 @@ const fn discard(content: &v1::PendingContent) -> Discard {
 }
 
 /// Returns the free times nearest to the wanted time.
-async fn suggested_times(visit: &Visit, slot: &v1::Slot, whom: &Whom) -> Result<Vec<(i64, String)>, Problem> {
+async fn suggested_times(
+    visit: &StaffRequest,
+    slot: &v1::Slot,
+    whom: &BookingSubject,
+) -> Result<Vec<(i64, String)>, Problem> {
     let wanted_day = visit.zone.day(slot.start_ms);
     let (first, mut times) = (wanted_day.max(visit.zone.today()), Vec::new());
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {

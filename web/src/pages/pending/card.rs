@@ -4,7 +4,7 @@ use super::{booking, topics};
 use crate::fields::id_text;
 use crate::pages::record;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_message::code;
 use plantao_proto::public::v1::{self, PendingTopic};
 use plantao_text::{Lang, codes};
@@ -61,13 +61,13 @@ pub(super) struct Side {
 
 /// An item with its content, and the person who looks at it.
 pub(super) struct Case<'a> {
-    pub(super) visit: &'a Visit,
+    pub(super) visit: &'a StaffRequest,
     pub(super) item: &'a v1::Pending,
     pub(super) content: &'a v1::PendingContent,
 }
 
 impl Card {
-    pub(super) async fn of(visit: &Visit, item: &v1::Pending) -> Result<Self, Problem> {
+    pub(super) async fn of(visit: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
         let case = Case { visit, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
         let mut card = match item.topic() {
             PendingTopic::Booking => Box::pin(booking::card(&case)).await?,

@@ -18,7 +18,7 @@ use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::receipts::Receipt;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
@@ -37,11 +37,11 @@ const TITLE: &str = "Pendências";
 #[derive(Template)]
 #[template(path = "pending_list.html")]
 struct List<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     receipt: Option<Arc<Receipt>>,
     cards: Vec<Card>,
     /// The bookings that overlap a block.
-    in_the_way: Vec<blocks::InTheWay>,
+    in_the_way: Vec<blocks::ConflictingBooking>,
     /// The number of items that this person cannot decide.
     for_others: usize,
     /// Some of the items in `for_others` concern a chart that is closed to this professional.
@@ -55,7 +55,7 @@ struct List<'a> {
 #[derive(Template)]
 #[template(path = "pending_item.html")]
 struct Item<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     card: Card,
     /// The value of the field `ver` if the card offers that form, and empty otherwise.
@@ -67,7 +67,7 @@ struct Item<'a> {
 }
 
 /// A booking that waits in a pending item, and so appears in no agenda.
-pub(super) struct Undecided {
+pub(super) struct PendingBooking {
     pub(super) address: String,
     pub(super) patient: String,
     pub(super) time: String,
@@ -75,7 +75,10 @@ pub(super) struct Undecided {
 }
 
 /// Returns this unit's pending bookings that match `is_wanted`. Errors are ignored, because the menu counts these items too.
-pub(super) async fn bookings(visit: &Visit, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<Undecided> {
+pub(super) async fn bookings(
+    visit: &StaffRequest,
+    is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool,
+) -> Vec<PendingBooking> {
     if visit.unit.pending == 0 {
         return Vec::new();
     }
@@ -85,12 +88,12 @@ pub(super) async fn bookings(visit: &Visit, is_wanted: impl Fn(&Bytes, &v1::Slot
         let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
         let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
         let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), history::time(visit, slot));
-        Some(Undecided { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
+        Some(PendingBooking { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
     });
     undecided.collect()
 }
 
-pub(super) async fn list(visit: Visit) -> Answer {
+pub(super) async fn list(visit: StaffRequest) -> Answer {
     let token = HEXLOWER.decode(visit.call.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
     let found = read(&visit, Bytes::new(), token.into()).await?;
     let (own, others): (Vec<_>, Vec<_>) = found.items.iter().partition(|item| item.content.is_some());
@@ -113,7 +116,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
     visit.page(TITLE, &page)
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     // After a refused decision, the list is shown at this URL, and later reloads itself from here without an id.
     if !visit.call.fields.has("id") {
         return list(visit).await;
@@ -141,7 +144,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page(TITLE, &page)
 }
 
-pub(super) async fn resolve(mut visit: Visit) -> Answer {
+pub(super) async fn resolve(mut visit: StaffRequest) -> Answer {
     let fields = &mut visit.call.fields;
     // A suggested time fills in the form for another time.
     if let Ok(start_ms) = fields.parsed::<i64>("inicio") {
@@ -163,7 +166,7 @@ pub(super) async fn resolve(mut visit: Visit) -> Answer {
 }
 
 /// Reads pending items in one audited read.
-async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
+async fn read(visit: &StaffRequest, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
     if !visit.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
         return Err(Problem::denied());
     }
@@ -176,7 +179,7 @@ async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::List
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (pending_id, seen_count) = (fields.id("id")?, fields.parsed("versao")?);
     let mut request = v1::ResolvePendingRequest { pending_id, seen_count, ..Default::default() };

@@ -4,7 +4,7 @@ use super::everybody;
 use crate::fields::id_text;
 use crate::pages::unit::professionals;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_client::identity::Kind;
@@ -25,7 +25,7 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    pub(super) async fn new(visit: &Visit, chosen: &str) -> Result<Self, Error> {
+    pub(super) async fn new(visit: &StaffRequest, chosen: &str) -> Result<Self, Error> {
         let mut known = Vec::new();
         for one in professionals(visit).await? {
             let (id, unit) = (id_text(&one.id), visit.units.iter().find(|unit| unit.id == one.unit_id));
@@ -41,7 +41,7 @@ impl Columns {
 }
 
 /// Gives an invited professional the column that the form chose. Other roles get none.
-pub(super) async fn link_invited(visit: &Visit, person: &v1::Person) -> Result<(), Problem> {
+pub(super) async fn link_invited(visit: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
     let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
     if !treats || !visit.call.fields.has("coluna") {
         return Ok(());
@@ -54,7 +54,7 @@ pub(super) async fn link_invited(visit: &Visit, person: &v1::Person) -> Result<(
 }
 
 /// Returns the professional that the field `coluna` selects. This may create a new professional called `name`.
-pub(super) async fn chosen(visit: &Visit, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
+pub(super) async fn chosen(visit: &StaffRequest, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
     match visit.call.fields.get("coluna") {
         NONE => Ok(None),
         BY_NAME => find_or_add(visit, person, name).await.map(Some),
@@ -62,7 +62,7 @@ pub(super) async fn chosen(visit: &Visit, person: &v1::Person, name: &str) -> Re
     }
 }
 
-async fn find_or_add(visit: &Visit, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
+async fn find_or_add(visit: &StaffRequest, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
     let works_in = |unit: &Bytes| person.unit_ids.is_empty() || person.unit_ids.contains(unit);
     let people = everybody(visit).await?;
     let is_taken = |id: &Bytes| people.iter().any(|other| other.id != person.id && other.practitioner_id == *id);

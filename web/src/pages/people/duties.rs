@@ -3,7 +3,7 @@
 use crate::fields::{Fields, id_text};
 use crate::pages::words;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::identity::Kind;
@@ -27,7 +27,7 @@ pub(super) struct DutiesForm {
 }
 
 impl DutiesForm {
-    pub(super) fn new(visit: &Visit, ticked: &v1::Duties) -> Self {
+    pub(super) fn new(visit: &StaffRequest, ticked: &v1::Duties) -> Self {
         let roles = ROLES.map(Kind::as_str).map(|role| Choice {
             value: role.to_owned(),
             caption: words::told(role).to_owned(),
@@ -57,7 +57,7 @@ pub(super) fn of(person: &v1::Person) -> v1::Duties {
 }
 
 /// "gestor e profissional de saúde · Centro, Jardins"
-pub(super) fn in_words(visit: &Visit, duties: &v1::Duties) -> String {
+pub(super) fn in_words(visit: &StaffRequest, duties: &v1::Duties) -> String {
     let name = |id| match visit.units.iter().find(|unit| unit.id == id) {
         Some(unit) if unit.retired_ms == 0 => unit.name.clone(),
         Some(unit) => format!("{} (fora de uso)", unit.name),
@@ -69,6 +69,6 @@ pub(super) fn in_words(visit: &Visit, duties: &v1::Duties) -> String {
 }
 
 /// As [`in_words`], for the duties that the person holds.
-pub(super) fn held(visit: &Visit, person: &v1::Person) -> String {
+pub(super) fn held(visit: &StaffRequest, person: &v1::Person) -> String {
     in_words(visit, &of(person))
 }

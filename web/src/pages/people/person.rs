@@ -6,7 +6,7 @@ use super::{Link, ends_access, everybody, manages, state};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use plantao_client::services::Amended;
@@ -15,7 +15,7 @@ use plantao_proto::public::v1::{self, PersonState};
 #[derive(Template)]
 #[template(path = "person.html")]
 struct Form<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     person: &'a v1::Person,
     id: String,
     name: &'a str,
@@ -28,12 +28,12 @@ struct Form<'a> {
 #[derive(Template)]
 #[template(path = "person_end.html")]
 struct Question<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     person: &'a v1::Person,
     id: String,
 }
 
-pub(in crate::pages) async fn form(visit: Visit) -> Answer {
+pub(in crate::pages) async fn form(visit: StaffRequest) -> Answer {
     let (fields, person) = (&visit.call.fields, &find(&visit).await?);
     let (id, is_own) = (id_text(&person.id), person.id == visit.person.id);
     let may_change = manages(&visit) && person.state() != PersonState::Ended;
@@ -54,20 +54,20 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
     visit.page("Pessoas", &Form { visit: &visit, person, id, name, choices, is_own, may_end })
 }
 
-pub(in crate::pages) async fn save(visit: Visit) -> Answer {
+pub(in crate::pages) async fn save(visit: StaffRequest) -> Answer {
     match amend(&visit).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn find(visit: &Visit) -> Result<v1::Person, Problem> {
+async fn find(visit: &StaffRequest) -> Result<v1::Person, Problem> {
     let people = everybody(visit).await?;
     let id = visit.call.fields.id("id")?;
     people.into_iter().find(|one| one.id == id).ok_or_else(Problem::not_found)
 }
 
-async fn amend(visit: &Visit) -> Answer {
+async fn amend(visit: &StaffRequest) -> Answer {
     visit.check_network()?;
     let (fields, before) = (&visit.call.fields, find(visit).await?);
     let mut request = v1::AmendPersonRequest::default();

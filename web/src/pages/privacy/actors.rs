@@ -3,7 +3,7 @@
 use super::{problem, words};
 use crate::pages::words::roles;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;
 use plantao_message::Phrase;
@@ -33,7 +33,7 @@ struct Line {
 }
 
 /// Returns all actors, including those whose access has ended.
-pub(super) async fn all(visit: &Visit) -> Result<Vec<v1::KnownActor>, Problem> {
+pub(super) async fn all(visit: &StaffRequest) -> Result<Vec<v1::KnownActor>, Problem> {
     Ok(visit.cluster.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(problem)?.actors)
 }
 

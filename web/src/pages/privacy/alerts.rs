@@ -3,7 +3,7 @@
 use super::{acts_as_officer, asked_page, change, check_role, page, problem, refusal, typed_text};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -21,14 +21,14 @@ const SEARCHED_PAGES: usize = 20;
 #[derive(Template)]
 #[template(path = "privacy/alerts.html")]
 struct Alerts<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     alerts: Vec<v1::Alert>,
     only_waiting: bool,
     is_officer: bool,
     next: String,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let only_waiting = visit.call.head.uri.path() == PATH;
     let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?), only_waiting };
@@ -37,14 +37,14 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, PATH, &Alerts { visit: &visit, alerts: answer.alerts, only_waiting, is_officer, next })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change(&visit, review(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn review(visit: &Visit) -> Result<String, Problem> {
+async fn review(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let explanation = typed_text(fields.get("explicacao"), "Explicação", 1..=500)?;
     let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
@@ -66,7 +66,7 @@ fn refused(error: plantao_client::Error) -> Problem {
 }
 
 /// Returns `None` if the alert does not exist, or is too old for the search to reach.
-pub(super) async fn find(visit: &Visit, number: u32) -> Result<Option<v1::Alert>, Problem> {
+pub(super) async fn find(visit: &StaffRequest, number: u32) -> Result<Option<v1::Alert>, Problem> {
     let mut page = v1::Page { size: 100, ..Default::default() };
     for _ in 0..SEARCHED_PAGES {
         let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(page.clone()), only_waiting: false };

@@ -6,7 +6,7 @@ use crate::copy_tasks::is_open;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::{self, Zone};
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -40,7 +40,7 @@ pub(super) struct Line {
     pub(super) is_exported: bool,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
     let answer = visit.cluster.list_copy_requests(request).await.map_err(problem)?;
@@ -53,14 +53,14 @@ pub(super) async fn show(visit: Visit) -> Answer {
     )
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, end(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn end(visit: &Visit) -> Result<String, Problem> {
+async fn end(visit: &StaffRequest) -> Result<String, Problem> {
     let delivered = match visit.call.fields.get("acao") {
         "entregar" => true,
         "cancelar" => false,
@@ -72,13 +72,13 @@ async fn end(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Returns the id and name of each person whom a request can name. Only the CLI names certificates: they cannot use the web app.
-pub(super) async fn clinicians(visit: &Visit) -> Result<Vec<(String, String)>, Problem> {
+pub(super) async fn clinicians(visit: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
     let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
     let all = actors::all(visit).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
     Ok(all.map(|one| (id_text(&one.id), format!("{} ({})", one.name, one.login))).collect())
 }
 
-pub(super) async fn open(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn open(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let received: Date = fields.parsed("recebido")?;
     if received > visit.zone.today() {
@@ -96,7 +96,7 @@ pub(super) async fn open(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("{PATH}?salvo=1"))
 }
 
-pub(super) async fn lines(visit: &Visit, requests: &[v1::CopyRequest]) -> Result<Vec<Line>, Problem> {
+pub(super) async fn lines(visit: &StaffRequest, requests: &[v1::CopyRequest]) -> Result<Vec<Line>, Problem> {
     let patients = PatientList::read(visit, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
     // A clinician may not list people, and sees only their own requests.
     let is_known = !visit.is_clinician() || visit.offers("/privacidade");

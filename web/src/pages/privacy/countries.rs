@@ -4,7 +4,7 @@ use super::{acts_as_officer, change_as_officer, check_role, page, problem, words
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::Zone;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -38,7 +38,7 @@ pub(super) struct Line {
     is_confirmed: bool,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let answer = visit.cluster.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
     let lines = answer.places.iter().map(|place| line(&visit.zone, place)).collect();
@@ -46,14 +46,14 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, PATH, &Countries { fields: &visit.call.fields, lines, bases: answer.bases, is_officer })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let (fields, cluster) = (&visit.call.fields, &visit.cluster);
     let set_basis = |country: String, basis: &str| {
         let basis = Some(v1::TransferBasis { country, basis: basis.to_owned() });

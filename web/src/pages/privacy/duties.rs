@@ -4,13 +4,13 @@ use super::{HOME, alerts, copies, countries, incident, incidents, review, statem
 use crate::when::Zone;
 use plantao_proto::public::v1::{self, DutyKind};
 
-pub(super) struct Told {
+pub(super) struct DutyText {
     pub(super) href: String,
     pub(super) title: String,
     pub(super) detail: String,
 }
 
-pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> Told {
+pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> DutyText {
     let (number, count) = (duty.number, duty.count as usize);
     let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
     let (href, title, detail) = match duty.kind() {
@@ -57,7 +57,7 @@ pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> Told {
     };
     let until =
         if duty.due_day.is_empty() { String::new() } else { format!(" · até {}", words::day(zone, &duty.due_day)) };
-    Told { href, title, detail: format!("{detail}{until}") }
+    DutyText { href, title, detail: format!("{detail}{until}") }
 }
 
 /// Returns the label and CSS class of the duty's state.

@@ -7,7 +7,7 @@ use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
 use crate::privacy_tasks::{erasure_awaits, is_open};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -23,7 +23,7 @@ const LISTED: u32 = 50;
 #[derive(Template)]
 #[template(path = "privacy/erasures.html")]
 struct List<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     erasures: Vec<v1::Erasure>,
     next: String,
 }
@@ -31,7 +31,7 @@ struct List<'a> {
 #[derive(Template)]
 #[template(path = "privacy/erasure.html")]
 struct Detail<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     erasure: &'a v1::Erasure,
     staff: &'a Staff,
     facts: Vec<(&'static str, String)>,
@@ -53,7 +53,7 @@ pub(super) fn href(number: u32) -> String {
     format!("/privacidade/eliminacao?id={number}")
 }
 
-pub(super) async fn list(visit: Visit) -> Answer {
+pub(super) async fn list(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::ListErasuresRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
     let answer = visit.cluster.list_erasures(request).await.map_err(problem)?;
@@ -61,7 +61,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
     page(&visit, LIST_PATH, &List { visit: &visit, erasures: answer.erasures, next })
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let erasure = &find(&visit, visit.call.fields.parsed("id")?).await?;
     let staff = &Staff::read(&visit).await?;
@@ -69,7 +69,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, LIST_PATH, &Detail { visit: &visit, erasure, staff, facts, lines })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change(&visit, write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
@@ -77,7 +77,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// Finds an erasure by number. The node lists the newest first, so the search ends at the first lower number.
-pub(super) async fn find(visit: &Visit, number: u32) -> Result<v1::Erasure, Problem> {
+pub(super) async fn find(visit: &StaffRequest, number: u32) -> Result<v1::Erasure, Problem> {
     let mut all = Box::pin(visit.cluster.erasures(v1::ListErasuresRequest { read: Some(LOCAL), page: None }));
     while let Some(one) = all.try_next().await.map_err(problem)?.filter(|one| one.number >= number) {
         if one.number == number {
@@ -88,7 +88,7 @@ pub(super) async fn find(visit: &Visit, number: u32) -> Result<v1::Erasure, Prob
 }
 
 /// Returns the erasure's basis, and the person and time of each step.
-pub(super) fn facts(visit: &Visit, staff: &Staff, erasure: &v1::Erasure) -> Vec<(&'static str, String)> {
+pub(super) fn facts(visit: &StaffRequest, staff: &Staff, erasure: &v1::Erasure) -> Vec<(&'static str, String)> {
     let mut facts =
         vec![("Motivo", words::basis(erasure.basis()).to_owned()), ("Aberta em", visit.zone.moment(erasure.opened_ms))];
     if !erasure.requested_by.is_empty() {
@@ -108,7 +108,7 @@ pub(super) fn facts(visit: &Visit, staff: &Staff, erasure: &v1::Erasure) -> Vec<
     facts
 }
 
-async fn lines(visit: &Visit, erasure: &v1::Erasure) -> Result<Vec<Line>, Problem> {
+async fn lines(visit: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<Line>, Problem> {
     let is_erased = erasure.stage() == ErasureStage::Erased;
     let readable = erasure.patients.iter().filter(|_| !is_erased).map(|one| one.patient_id.clone());
     let patients = PatientList::read(visit, readable.collect()).await?;
@@ -135,7 +135,7 @@ async fn lines(visit: &Visit, erasure: &v1::Erasure) -> Result<Vec<Line>, Proble
 }
 
 /// Confirms or cancels the erasure. A resubmitted form succeeds without repeating the step.
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let number = visit.call.fields.parsed("id")?;
     let (before, me) = (find(visit, number).await?, &visit.person.id);
     match visit.call.fields.get("acao") {

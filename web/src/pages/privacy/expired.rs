@@ -5,7 +5,7 @@ use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -37,7 +37,7 @@ pub(super) struct Line {
     pub(super) erasure: u32,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let (mut token, mut terms) = (asked_page(&visit, 0)?.token, Vec::new());
     let is_first_page = token.is_empty();
@@ -57,7 +57,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, PATH, &Expired { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
 }
 
-pub(super) async fn lines(visit: &Visit, terms: &[v1::Retention]) -> Result<Vec<Line>, Problem> {
+pub(super) async fn lines(visit: &StaffRequest, terms: &[v1::Retention]) -> Result<Vec<Line>, Problem> {
     let main = |term: &v1::Retention| term.patient_ids.first().cloned().unwrap_or_default();
     let patients = PatientList::read(visit, terms.iter().map(main).collect()).await?;
     let line = |term: &v1::Retention| {

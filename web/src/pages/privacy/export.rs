@@ -11,7 +11,7 @@ use super::{export_turn, problem};
 use crate::call::Answer;
 use crate::copy_tasks;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
@@ -34,7 +34,7 @@ const STALL_MAX: Duration = Duration::from_secs(60);
 #[derive(Template)]
 #[template(path = "privacy/export.html")]
 struct Requests<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     lines: Vec<Line>,
 }
 
@@ -43,7 +43,7 @@ struct Pipe {
     runtime: Handle,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     if !visit.is_clinician() {
         return Err(Problem::denied());
     }
@@ -56,14 +56,14 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 }
 
 /// The download is a `POST`, because the cluster records the export.
-pub(super) async fn download(visit: Visit) -> Answer {
+pub(super) async fn download(visit: StaffRequest) -> Answer {
     match begin(&visit).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn begin(visit: &Visit) -> Answer {
+async fn begin(visit: &StaffRequest) -> Answer {
     visit.check_network()?;
     let number: u32 = visit.call.fields.parsed("pedido")?;
     if !visit.is_clinician() || !copy_tasks::own(visit).await.map_err(problem)?.iter().any(|one| one.number == number) {

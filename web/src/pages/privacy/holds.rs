@@ -5,7 +5,7 @@ use super::{asked_page, check_role, expired, page, problem};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -34,7 +34,7 @@ pub(super) struct Line {
     pub(super) may_lift: bool,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::ListHoldsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
     let answer = visit.cluster.list_holds(request).await.map_err(problem)?;
@@ -45,7 +45,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, PATH, &Holds { lines, next: HEXLOWER.encode(&answer.next_page_token) })
 }
 
-pub(super) fn line(visit: &Visit, staff: &Staff, hold: &v1::Hold) -> Line {
+pub(super) fn line(visit: &StaffRequest, staff: &Staff, hold: &v1::Hold) -> Line {
     Line {
         id: id_text(&hold.patient_id),
         reason: hold.reason.clone(),

@@ -5,7 +5,7 @@ use super::{typed_past, typed_text, words};
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when::{self, Zone};
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -35,7 +35,7 @@ struct Form<'a> {
     fields: &'a Fields,
 }
 
-pub(super) async fn list(visit: Visit) -> Answer {
+pub(super) async fn list(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
     let answer = visit.cluster.list_incidents(request).await.map_err(problem)?;
@@ -43,7 +43,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
     page(&visit, PATH, &List { zone: &visit.zone, incidents: answer.incidents, is_officer, next })
 }
 
-pub(super) async fn form(mut visit: Visit) -> Answer {
+pub(super) async fn form(mut visit: StaffRequest) -> Answer {
     // A manager follows the same link from Resumo, and gets the list because only an officer opens incidents.
     if !visit.has_role(Kind::Dpo) {
         return list(visit).await;
@@ -57,14 +57,14 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Form { fields: &visit.call.fields })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, open(&visit)).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn open(visit: &Visit) -> Result<String, Problem> {
+async fn open(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let request = v1::OpenIncidentRequest {
         header: None,

@@ -5,7 +5,7 @@ use super::proof::Proof;
 use super::{acts_as_officer, check_role, countries, freshest, page, problem, words};
 use crate::call::Answer;
 use crate::pages::words::roles;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use plantao_client::desk::theft::state_words;
@@ -35,7 +35,7 @@ struct Class {
     facts: Vec<(&'static str, String)>,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::GetInventoryRequest { read: freshest(&visit), only_statement: false };
     let answer = visit.cluster.patiently().get_inventory(request).await.map_err(problem)?;

@@ -4,7 +4,7 @@ use super::staff::Staff;
 use super::{change, check_role, check_tick, page, problem, words};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
@@ -18,12 +18,12 @@ pub(super) const PATH: &str = "/privacidade/chaves";
 #[derive(Template)]
 #[template(path = "privacy/keys.html")]
 struct Keys<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     keys: v1::Keys,
     staff: Staff,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let reading = async {
         let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
@@ -37,7 +37,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     }
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change(&visit, write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
@@ -45,7 +45,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// The form names the rotation that the person saw, so it never confirms a later one.
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::field("troca"))?.into();
     match fields.get("acao") {

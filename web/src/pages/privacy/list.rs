@@ -3,8 +3,8 @@
 use super::{acts_as_officer, change, check_role, check_tick, page, problem, refusal, words};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::upload::{self, Unread, Upload};
-use crate::visit::Visit;
+use crate::upload::{self, UnreadBody, Upload};
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::response::IntoResponse as _;
@@ -20,18 +20,18 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 #[derive(Template)]
 #[template(path = "privacy/list.html")]
 struct List<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     privacy: v1::GetPrivacyResponse,
     /// The result of loading the list that was just uploaded.
     loaded: Option<v1::LoadErasureListResponse>,
     is_officer: bool,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     show_with(visit, None).await
 }
 
-pub(super) async fn download(visit: Visit) -> Answer {
+pub(super) async fn download(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     // The node of a unit that is cut off may not know the latest erasures.
     visit.check_network()?;
@@ -45,7 +45,7 @@ pub(super) async fn download(visit: Visit) -> Answer {
     Ok((headers, answer.list).into_response())
 }
 
-pub(super) async fn confirm_none_is_newer(visit: Visit) -> Answer {
+pub(super) async fn confirm_none_is_newer(visit: StaffRequest) -> Answer {
     let confirm = async {
         check_tick(&visit)?;
         visit.cluster.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(problem)?;
@@ -65,13 +65,13 @@ pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
     }
 }
 
-async fn show_with(visit: Visit, loaded: Option<v1::LoadErasureListResponse>) -> Answer {
+async fn show_with(visit: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> Answer {
     check_role(&visit)?;
     let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
     page(&visit, PATH, &List { visit: &visit, privacy, loaded, is_officer: acts_as_officer(&visit) })
 }
 
-async fn load(visit: &mut Visit, unread: Unread) -> Result<v1::LoadErasureListResponse, Problem> {
+async fn load(visit: &mut StaffRequest, unread: UnreadBody) -> Result<v1::LoadErasureListResponse, Problem> {
     if !visit.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }

@@ -39,7 +39,7 @@ use super::routing::{get, get_post, post};
 use crate::App;
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::Router;
@@ -98,7 +98,7 @@ const TURN_WAIT: Duration = Duration::from_secs(5);
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
 struct Frame<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     /// The address of the current tab.
     tab: &'static str,
     /// The name of the current tab's group. The next field has the group's tabs.
@@ -136,23 +136,23 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(statistics::PATH, get(statistics::show))
 }
 
-fn page(visit: &Visit, tab: &'static str, content: &impl Template) -> Answer {
+fn page(visit: &StaffRequest, tab: &'static str, content: &impl Template) -> Answer {
     let (group, tabs) =
         GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
     visit.page("Privacidade", &Frame { visit, tab, group, tabs, content: content.render()? })
 }
 
-fn check_role(visit: &Visit) -> Result<(), Problem> {
+fn check_role(visit: &StaffRequest) -> Result<(), Problem> {
     if visit.offers(HOME) { Ok(()) } else { Err(Problem::denied()) }
 }
 
 /// Whether the page offers the changes that only an officer makes.
-fn acts_as_officer(visit: &Visit) -> bool {
+fn acts_as_officer(visit: &StaffRequest) -> bool {
     visit.has_role(Kind::Dpo) && visit.works_fully()
 }
 
-/// Like [`Visit::change_in_network`], and also clears the menu's cached count.
-async fn change(visit: &Visit, change: impl Future<Output = Result<String, Problem>>) -> Answer {
+/// Like [`StaffRequest::change_in_network`], and also clears the menu's cached count.
+async fn change(visit: &StaffRequest, change: impl Future<Output = Result<String, Problem>>) -> Answer {
     check_role(visit)?;
     let answer = visit.change_in_network(change).await;
     visit.call.app.privacy.clear();
@@ -161,7 +161,7 @@ async fn change(visit: &Visit, change: impl Future<Output = Result<String, Probl
 }
 
 /// Like [`change`], for changes that only an officer may make.
-async fn change_as_officer(visit: &Visit, write: impl Future<Output = Result<String, Problem>>) -> Answer {
+async fn change_as_officer(visit: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> Answer {
     if !visit.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }
@@ -169,18 +169,18 @@ async fn change_as_officer(visit: &Visit, write: impl Future<Output = Result<Str
 }
 
 /// Evidence needs a linearizable read. A unit that is cut off reads locally, and [`proof`] then offers no signed files.
-fn freshest(visit: &Visit) -> Option<v1::ReadOptions> {
+fn freshest(visit: &StaffRequest) -> Option<v1::ReadOptions> {
     Some(if visit.works_fully() { LINEARIZABLE } else { LOCAL })
 }
 
 /// The instant in an `<input type="datetime-local">`.
-fn typed_moment(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
+fn typed_moment(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
     let typed: DateTime = visit.call.fields.parsed(name)?;
     visit.zone.instant(typed.date(), typed.time())
 }
 
 /// Like [`typed_moment`], for a time that must not be in the future.
-fn typed_past(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
+fn typed_past(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
     match typed_moment(visit, name)? {
         ..=0 => Err(Problem::field(name)),
         ms if ms > when::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
@@ -201,7 +201,7 @@ fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Resu
 }
 
 /// Waits for the permit that a memory-hungry download holds until it ends.
-async fn export_turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Problem> {
+async fn export_turn(visit: &StaffRequest) -> Result<OwnedSemaphorePermit, Problem> {
     let turn = tokio::time::timeout(TURN_WAIT, Arc::clone(&visit.call.app.exports).acquire_owned()).await;
     turn.ok().and_then(Result::ok).ok_or_else(|| {
         Problem::new(
@@ -212,7 +212,7 @@ async fn export_turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Problem> {
     })
 }
 
-fn spreadsheet(visit: &Visit, name: &str, mut csv: String) -> Response {
+fn spreadsheet(visit: &StaffRequest, name: &str, mut csv: String) -> Response {
     let warning = crate::gaps::of_other_units(visit).map(|why| format!("Esta lista pode estar incompleta. {why}"));
     csv.extend(warning.map(|line| plantao_client::desk::sheets::quoted(&line) + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
@@ -221,7 +221,7 @@ fn spreadsheet(visit: &Visit, name: &str, mut csv: String) -> Response {
 }
 
 /// Checks that the checkbox `ciente` is ticked, which every irreversible step requires.
-pub(super) fn check_tick(visit: &Visit) -> Result<(), Problem> {
+pub(super) fn check_tick(visit: &StaffRequest) -> Result<(), Problem> {
     if visit.call.fields.has("ciente") {
         return Ok(());
     }
@@ -254,7 +254,7 @@ pub(super) fn problem(error: Error) -> Problem {
 }
 
 /// The page of a long list that the field `depois` names.
-fn asked_page(visit: &Visit, size: u32) -> Result<v1::Page, Problem> {
+fn asked_page(visit: &StaffRequest, size: u32) -> Result<v1::Page, Problem> {
     let token = HEXLOWER.decode(visit.call.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
     Ok(v1::Page { size, token: token.into() })
 }

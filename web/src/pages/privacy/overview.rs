@@ -5,7 +5,7 @@ use crate::call::Answer;
 use crate::pages::patient_list::PatientList;
 use crate::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::services::LOCAL;
@@ -20,7 +20,7 @@ const DECIDE: &str = "Ver e decidir";
 #[derive(Template)]
 #[template(path = "privacy/overview.html")]
 struct Overview<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     /// The tasks that this person can do now.
     tasks: Vec<Item>,
     /// The items that wait for somebody else, or for time to pass.
@@ -44,7 +44,7 @@ struct Item {
     action: &'static str,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let open = OpenMatters::read(&visit).await.map_err(problem)?;
     if visit.works_fully() {
@@ -80,14 +80,14 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, HOME, &overview)
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change(&visit, set_term(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn set_term(visit: &Visit) -> Result<String, Problem> {
+async fn set_term(visit: &StaffRequest) -> Result<String, Problem> {
     let chart_years = visit.call.fields.parsed("anos")?;
     if !CHART_YEARS.contains(&chart_years) {
         return Err(Problem::invalid("O prazo dos prontuários vai de 20 a 100 anos."));
@@ -96,12 +96,12 @@ async fn set_term(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("{HOME}?salvo=1"))
 }
 
-fn duty(visit: &Visit, duty: &v1::Duty) -> Item {
-    let duties::Told { href, title, detail } = duties::told(&visit.zone, duty);
+fn duty(visit: &StaffRequest, duty: &v1::Duty) -> Item {
+    let duties::DutyText { href, title, detail } = duties::told(&visit.zone, duty);
     Item { href, title, detail, state: duties::state(duty), is_task: duty_awaits(visit, duty), action: "Abrir" }
 }
 
-fn rotation(visit: &Visit, open: &OpenMatters) -> Option<Item> {
+fn rotation(visit: &StaffRequest, open: &OpenMatters) -> Option<Item> {
     let one = open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
     Some(Item {
         href: keys::PATH.to_owned(),
@@ -113,7 +113,7 @@ fn rotation(visit: &Visit, open: &OpenMatters) -> Option<Item> {
     })
 }
 
-fn unchecked_list(visit: &Visit, open: &OpenMatters) -> Option<Item> {
+fn unchecked_list(visit: &StaffRequest, open: &OpenMatters) -> Option<Item> {
     open.privacy.list_unchecked.then(|| Item {
         href: list::PATH.to_owned(),
         title: "Conferir a lista de eliminações".to_owned(),
@@ -124,7 +124,7 @@ fn unchecked_list(visit: &Visit, open: &OpenMatters) -> Option<Item> {
     })
 }
 
-async fn half_lifted_holds(visit: &Visit) -> Result<Vec<Item>, Problem> {
+async fn half_lifted_holds(visit: &StaffRequest) -> Result<Vec<Item>, Problem> {
     let all = visit.cluster.holds(v1::ListHoldsRequest { read: Some(LOCAL), page: None });
     let mut found: Vec<v1::Hold> = all.take(HOLDS_MAX).try_collect().await?;
     found.retain(|hold| !hold.lifted_by.is_empty());

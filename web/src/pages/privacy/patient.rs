@@ -8,7 +8,7 @@ use crate::fields::{Fields, id_text};
 use crate::pages::patient_list::PatientList;
 use crate::pages::patients::{self, Matches};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
@@ -32,7 +32,7 @@ struct Search<'a> {
 #[derive(Template)]
 #[template(path = "privacy/patient.html")]
 struct Term<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     id: String,
     name: String,
     about: String,
@@ -49,7 +49,7 @@ struct Term<'a> {
 #[derive(Template)]
 #[template(path = "privacy/erased.html")]
 struct Erased<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     id: String,
     date: String,
     is_officer: bool,
@@ -59,11 +59,11 @@ pub(super) fn href(id: &[u8]) -> String {
     format!("{PATH}?id={}", id_text(id))
 }
 
-pub(super) async fn retention(visit: &Visit, patient_id: Bytes) -> Result<v1::GetRetentionResponse, Problem> {
+pub(super) async fn retention(visit: &StaffRequest, patient_id: Bytes) -> Result<v1::GetRetentionResponse, Problem> {
     visit.cluster.get_retention(v1::GetRetentionRequest { read: Some(LOCAL), patient_id }).await.map_err(problem)
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     if !visit.call.fields.has("id") {
         return search(visit).await;
@@ -87,7 +87,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Term { visit: &visit, id, name, about, term, holds, reason, is_officer, fields, clinicians })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     if !visit.call.fields.has("acao") {
         return show(visit).await;
     }
@@ -102,7 +102,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// No search finds an erased patient, so the field also takes an id.
-async fn search(mut visit: Visit) -> Answer {
+async fn search(mut visit: StaffRequest) -> Answer {
     if let Ok(id) = visit.call.fields.get("busca").parse::<Id>() {
         return Ok(visit.redirect(&href(&id.to_wire())).into_response());
     }
@@ -110,7 +110,7 @@ async fn search(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Search { fields: &visit.call.fields, matches, is_officer: acts_as_officer(&visit) })
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let (fields, cluster) = (&visit.call.fields, &visit.cluster);
     if fields.get("acao") == "liberar-numero" {
         return release_label(visit).await;
@@ -132,7 +132,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// The officer knows a returning person by their number in the other program, because the name is gone.
-async fn release_label(visit: &Visit) -> Result<String, Problem> {
+async fn release_label(visit: &StaffRequest) -> Result<String, Problem> {
     let label = visit.call.fields.get("numero");
     if label.is_empty() {
         return Err(Problem::field("número"));
@@ -150,7 +150,7 @@ async fn release_label(visit: &Visit) -> Result<String, Problem> {
 }
 
 /// Lifts a legal hold. A resubmitted form succeeds without repeating the step.
-async fn lift(visit: &Visit, patient_id: Bytes) -> Result<(), Problem> {
+async fn lift(visit: &StaffRequest, patient_id: Bytes) -> Result<(), Problem> {
     let holds = retention(visit, patient_id.clone()).await?.holds;
     if holds.iter().any(|hold| hold.patient_id == patient_id && hold.lifted_by == visit.person.id) {
         return Ok(());

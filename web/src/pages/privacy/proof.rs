@@ -1,6 +1,6 @@
 //! The card below a signed report: print it, and save the three files with which an auditor checks it.
 
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use data_encoding::{BASE64, HEXLOWER};
 use plantao_client::images::sha256_of;
@@ -32,7 +32,7 @@ impl Proof {
     }
 
     /// Returns `None` in a unit that is cut off, because its report may be incomplete.
-    pub(super) fn of(visit: &Visit, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
+    pub(super) fn of(visit: &StaffRequest, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
         let report = report.filter(|_| visit.works_fully())?;
         Some(Self::new(stem, &report.json, &report.signature, &report.public_key_pem))
     }

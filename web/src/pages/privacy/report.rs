@@ -5,7 +5,7 @@ use super::staff::Staff;
 use super::{check_role, erasure, page, problem, words};
 use crate::call::Answer;
 use crate::fields::id_text;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use plantao_client::services::LINEARIZABLE;
@@ -14,13 +14,13 @@ use plantao_proto::public::v1::{self, ErasureStage, PlaceKind, PlaceState};
 #[derive(Template)]
 #[template(path = "privacy/report.html")]
 struct Report<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     erasure: &'a v1::Erasure,
     answer: &'a v1::GetErasureReportResponse,
     facts: Vec<(&'static str, String)>,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     // Evidence must be complete, so it does not come from a node that is cut off.
     visit.check_network()?;
@@ -87,7 +87,7 @@ fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
 }
 
 /// Says since when the location has been clean, or else what to do.
-fn advice(visit: &Visit, place: &v1::ErasurePlace) -> String {
+fn advice(visit: &StaffRequest, place: &v1::ErasurePlace) -> String {
     let since = visit.zone.moment(place.since_ms);
     match (place.state(), place.kind()) {
         (PlaceState::Clean, _) if place.chunks_left > 0 => {

@@ -6,7 +6,7 @@ use crate::call::Answer;
 use crate::pages::patient_list::READS_AT_ONCE;
 use crate::pages::patients;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use futures_util::future::try_join_all;
@@ -28,7 +28,7 @@ struct Review {
     basis: &'static str,
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     if !visit.has_role(Kind::Dpo) {
         return Err(Problem::denied());
@@ -46,7 +46,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     }
 }
 
-fn chosen(visit: &Visit) -> Result<Vec<Bytes>, Problem> {
+fn chosen(visit: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
     let fields = &visit.call.fields;
     let field = if fields.get("acao") == "todos" { "listado" } else { "escolhido" };
     let ids: Result<BTreeSet<Bytes>, _> = fields.all(field).map(|id| id.parse().map(Id::to_wire)).collect();
@@ -58,14 +58,14 @@ fn chosen(visit: &Visit) -> Result<Vec<Bytes>, Problem> {
 }
 
 /// The value of the field `motivo`, and its meaning.
-fn basis(visit: &Visit) -> (&'static str, ErasureBasis) {
+fn basis(visit: &StaffRequest) -> (&'static str, ErasureBasis) {
     match visit.call.fields.get("motivo") {
         "pedido" => ("pedido", ErasureBasis::Request),
         _ => ("prazo", ErasureBasis::Expired),
     }
 }
 
-async fn review(visit: Visit, ids: &[Bytes]) -> Answer {
+async fn review(visit: StaffRequest, ids: &[Bytes]) -> Answer {
     let mut terms = Vec::new();
     for some in ids.chunks(READS_AT_ONCE) {
         let answers = try_join_all(some.iter().map(|id| patient::retention(&visit, id.clone()))).await?;
@@ -78,7 +78,7 @@ async fn review(visit: Visit, ids: &[Bytes]) -> Answer {
     page(&visit, tab, &Review { lines, reason, basis: words::basis(basis) })
 }
 
-async fn request(visit: &Visit, ids: &[Bytes]) -> Result<String, Problem> {
+async fn request(visit: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
     let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis(visit).1.into() };
     let error = match visit.cluster.request_erasure(request).await {
         Ok(written) => return Ok(erasure::href(written.version)),
@@ -93,7 +93,7 @@ async fn request(visit: &Visit, ids: &[Bytes]) -> Result<String, Problem> {
 }
 
 /// Finds the erasure that an earlier submission of this form opened.
-async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
+async fn same_request(visit: &StaffRequest, ids: &[Bytes]) -> Option<u32> {
     visit.catch_up().await;
     let number = patient::retention(visit, ids.first()?.clone()).await.ok()?.retention?.erasure;
     let open = erasure::find(visit, number).await.ok()?;
@@ -102,7 +102,7 @@ async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
 }
 
 /// Words a refusal, naming the patient whom it concerns.
-async fn explain(visit: &Visit, error: Error) -> Problem {
+async fn explain(visit: &StaffRequest, error: Error) -> Problem {
     let (what, fix) = match error.code() {
         Some(code::STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
         Some(code::LEGAL_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),

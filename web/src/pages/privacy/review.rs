@@ -6,7 +6,7 @@ use super::{change, check_role, check_tick, freshest, page, problem, typed_text,
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_proto::public::v1;
 
@@ -15,7 +15,7 @@ pub(super) const PATH: &str = "/privacidade/revisao";
 #[derive(Template)]
 #[template(path = "privacy/review.html")]
 struct Today<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     actors: Actors,
     /// The number of people whose individual review on *Pessoas* is due.
@@ -32,7 +32,7 @@ struct Signed {
     proof: Option<Proof>,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let number = if visit.call.fields.has("id") { visit.call.fields.parsed("id")? } else { 0 };
     let request = v1::GetAccessReviewRequest { read: freshest(&visit), number };
@@ -50,14 +50,14 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Signed { number, facts, actors, proof })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change(&visit, sign(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn sign(visit: &Visit) -> Result<String, Problem> {
+async fn sign(visit: &StaffRequest) -> Result<String, Problem> {
     check_tick(visit)?;
     let fields = &visit.call.fields;
     let remarks = typed_text(fields.get("observacoes"), "Observações", 0..=500)?;

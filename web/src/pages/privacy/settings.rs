@@ -4,7 +4,7 @@ use super::{acts_as_officer, change_as_officer, check_role, page, problem};
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
@@ -22,7 +22,7 @@ struct Settings<'a> {
     is_officer: bool,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     if visit.call.problem.is_none() || !acts_as_officer(&visit) {
         let desk = visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
@@ -39,14 +39,14 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Settings { fields: &visit.call.fields, is_officer: acts_as_officer(&visit) })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let number = |name| fields.get(name).parse::<u32>().ok();
     let limit = |name| {

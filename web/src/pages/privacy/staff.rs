@@ -1,7 +1,7 @@
 //! The names of the people who asked, confirmed or cancelled.
 
 use crate::fields::id_text;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 pub(super) struct Staff(Vec<v1::Person>);
 
 impl Staff {
-    pub(super) async fn read(visit: &Visit) -> Result<Self, Error> {
+    pub(super) async fn read(visit: &StaffRequest) -> Result<Self, Error> {
         Ok(Self(visit.in_whole_network()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people))
     }
 

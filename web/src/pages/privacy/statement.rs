@@ -4,7 +4,7 @@ use super::{change_as_officer, freshest, inventory, page, problem, typed_text};
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::identity::Kind;
 use plantao_proto::public::v1;
@@ -20,7 +20,7 @@ struct Form<'a> {
     classes: Vec<(i32, &'static str)>,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     // A manager follows the same link from Resumo, and gets the inventory because only an officer edits the statement.
     if !visit.has_role(Kind::Dpo) {
         return inventory::show(visit).await;
@@ -39,20 +39,20 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, inventory::PATH, &Form { fields: &visit.call.fields, classes })
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
 
-async fn current(visit: &Visit) -> Result<v1::Statement, Problem> {
+async fn current(visit: &StaffRequest) -> Result<v1::Statement, Problem> {
     let request = v1::GetInventoryRequest { read: freshest(visit), only_statement: true };
     Ok(visit.cluster.get_inventory(request).await.map_err(problem)?.statement.unwrap_or_default())
 }
 
 /// Saves the statement. A field that the form lacks keeps its stored text.
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let take = |text: &mut String, name: &str, caption: &str| -> Result<(), Problem> {
         if let Some(typed) = visit.call.fields.find(name) {
             *text = typed_text(typed, caption, 0..=TEXT_MAX)?;

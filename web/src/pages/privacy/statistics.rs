@@ -3,7 +3,7 @@
 use super::{check_role, page, problem, spreadsheet};
 use crate::call::Answer;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use plantao_client::desk::sheets;
 use plantao_client::services::LOCAL;
@@ -21,7 +21,7 @@ struct Statistics {
     is_empty: bool,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let this_year = u32::from(visit.zone.today().year().unsigned_abs());
     // Allow the next year too, because it already has bookings.
@@ -39,7 +39,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, PATH, &Statistics { year: visit.call.fields.get("ano").to_owned(), year_max, is_empty })
 }
 
-async fn read(visit: &Visit, year_max: u32) -> Result<(u32, Vec<v1::StatisticsCell>), Problem> {
+async fn read(visit: &StaffRequest, year_max: u32) -> Result<(u32, Vec<v1::StatisticsCell>), Problem> {
     let year = visit.call.fields.parsed("ano")?;
     if !(YEAR_MIN..=year_max).contains(&year) {
         return Err(Problem::invalid(&format!("Escolha um ano de {YEAR_MIN} a {year_max}.")));

@@ -2,7 +2,7 @@
 
 use crate::door::short_code;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use data_encoding::HEXLOWER;
@@ -13,7 +13,7 @@ use plantao_text::door::UNPROVED;
 #[derive(Template)]
 #[template(path = "protection_door.html")]
 pub(super) struct Section<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     units: Vec<v1::StaffedUnit>,
     /// The known browsers, with the suspended ones first.
     browsers: Vec<v1::Browser>,
@@ -22,7 +22,7 @@ pub(super) struct Section<'a> {
 
 impl<'a> Section<'a> {
     /// Returns `None` if the node does not answer.
-    pub(super) async fn of(visit: &'a Visit) -> Option<Self> {
+    pub(super) async fn of(visit: &'a StaffRequest) -> Option<Self> {
         let v1::ListBrowsersResponse { units, mut browsers, devices } =
             visit.cluster.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
         browsers.sort_by(|one, other| {
@@ -60,7 +60,7 @@ fn hexadecimal(id: &[u8]) -> String {
 }
 
 /// Handles this section's forms. Returns `None` if the form belongs to another section.
-pub(super) async fn change(visit: &Visit) -> Option<Result<String, Problem>> {
+pub(super) async fn change(visit: &StaffRequest) -> Option<Result<String, Problem>> {
     Some(match visit.call.fields.get("acao") {
         "ensaiar" => rehearse(visit).await,
         "dispensar" | "contar" => excuse(visit).await,
@@ -70,7 +70,7 @@ pub(super) async fn change(visit: &Visit) -> Option<Result<String, Problem>> {
     })
 }
 
-async fn rehearse(visit: &Visit) -> Result<String, Problem> {
+async fn rehearse(visit: &StaffRequest) -> Result<String, Problem> {
     if !Section::of(visit).await.is_some_and(|section| section.can_rehearse()) {
         return Err(Problem::new(
             StatusCode::CONFLICT,
@@ -82,7 +82,7 @@ async fn rehearse(visit: &Visit) -> Result<String, Problem> {
     Ok("/protecao?ensaio=1".to_owned())
 }
 
-async fn excuse(visit: &Visit) -> Result<String, Problem> {
+async fn excuse(visit: &StaffRequest) -> Result<String, Problem> {
     let (fields, door) = (&visit.call.fields, &visit.call.app.door);
     let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::field("aparelho"))?;
     let excused = fields.get("acao") == "dispensar";
@@ -91,7 +91,7 @@ async fn excuse(visit: &Visit) -> Result<String, Problem> {
     Ok("/protecao?salvo=1".to_owned())
 }
 
-async fn judge(visit: &Visit, keep: bool) -> Result<String, Problem> {
+async fn judge(visit: &StaffRequest, keep: bool) -> Result<String, Problem> {
     let ids = visit.call.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
     let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
     if browsers.is_empty() {

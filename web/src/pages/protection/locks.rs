@@ -4,7 +4,7 @@ use crate::call::Answer;
 use crate::fields::Fields;
 use crate::pages::privacy::check_tick;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::Error;
@@ -36,7 +36,7 @@ struct Tile {
 /// The section as its own page, without the protection report, which may take long while a server is missing.
 #[derive(Template)]
 #[template(path = "protection_order.html")]
-struct Alone {
+struct LocksOnlyPage {
     outcome: Option<Outcome>,
     section: Section,
 }
@@ -54,7 +54,7 @@ pub(super) enum Order {
 }
 
 impl Section {
-    pub(super) async fn of(visit: &Visit) -> Self {
+    pub(super) async fn of(visit: &StaffRequest) -> Self {
         let answer = waiting_for_keepers(&visit.cluster).list_locks(v1::ListLocksRequest { since_ms: 0 }).await;
         let tiles = |all: v1::ListLocksResponse| {
             all.computers.iter().filter(|one| !one.is_removed).map(|one| Tile::of(visit, one)).collect()
@@ -72,13 +72,13 @@ impl Section {
         self.tiles.iter().flatten().any(|tile| tile.can_block || tile.can_allow)
     }
 
-    pub(super) fn alone(self, visit: &Visit, outcome: Option<Outcome>) -> Answer {
-        visit.page("Proteção", &Alone { outcome, section: self })
+    pub(super) fn alone(self, visit: &StaffRequest, outcome: Option<Outcome>) -> Answer {
+        visit.page("Proteção", &LocksOnlyPage { outcome, section: self })
     }
 }
 
 impl Tile {
-    fn of(visit: &Visit, computer: &v1::ComputerLock) -> Self {
+    fn of(visit: &StaffRequest, computer: &v1::ComputerLock) -> Self {
         let (state, (word, meaning)) = (computer.state(), state_words(Lang::PtBr, computer.state()));
         let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
         let mut facts = vec![meaning];
@@ -110,7 +110,7 @@ impl Tile {
 }
 
 /// Describes the current state of a server that has a lock.
-fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
+fn condition(visit: &StaffRequest, computer: &v1::ComputerLock) -> Vec<String> {
     let mut facts = vec![match computer.last_open_ms {
         _ if computer.is_running => "Está ligado e funcionando.".to_owned(),
         0 => "Não responde.".to_owned(),
@@ -147,7 +147,7 @@ impl Order {
     }
 
     /// Sends the order, which needs no majority. There is no redirect, because only the node's reply says who received the order.
-    pub(super) async fn give(self, visit: Visit) -> Answer {
+    pub(super) async fn give(self, visit: StaffRequest) -> Answer {
         match self.send(&visit).await {
             Ok(answer) => {
                 let tiles = Some(answer.computer.iter().map(|one| Tile::of(&visit, one)).collect());
@@ -158,7 +158,7 @@ impl Order {
         }
     }
 
-    async fn send(self, visit: &Visit) -> Result<v1::OrderLockResponse, Problem> {
+    async fn send(self, visit: &StaffRequest) -> Result<v1::OrderLockResponse, Problem> {
         if self == Self::Allow {
             check_tick(visit)?;
         }

@@ -17,7 +17,7 @@ use crate::call::Answer;
 use crate::fields::id_text;
 use crate::handover_tasks;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use askama::Template;
 use computers::Card;
 use plantao_client::identity::Kind;
@@ -44,7 +44,7 @@ const CHECKS: [&str; 6] = [
 #[derive(Template)]
 #[template(path = "protection.html")]
 struct Protection<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     report: &'a v1::GetProtectionResponse,
     rows: Vec<rows::Row<'a>>,
     tasks: tasks::Tasks,
@@ -55,7 +55,7 @@ struct Protection<'a> {
     door: Option<door::Section<'a>>,
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     let policy =
         RetryPolicy { attempt_timeout: PROOF_TIME_MAX, read_deadline: PROOF_TIME_MAX, ..RetryPolicy::default() };
     let patient = visit.cluster.with_policy(policy);
@@ -140,7 +140,7 @@ impl Protection<'_> {
     }
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     if !visit.has_role(Kind::Manager) {
         return Err(Problem::denied());
     }
@@ -156,7 +156,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// The form names the handover that the person saw, so it never confirms a later one.
-async fn decide(visit: &Visit) -> Result<String, Problem> {
+async fn decide(visit: &StaffRequest) -> Result<String, Problem> {
     if let Some(changed) = door::change(visit).await {
         return changed;
     }
@@ -181,7 +181,7 @@ async fn decide(visit: &Visit) -> Result<String, Problem> {
     Ok("/protecao?salvo=1".to_owned())
 }
 
-fn unit_name<'a>(visit: &'a Visit, computer: &'a v1::Computer) -> &'a str {
+fn unit_name<'a>(visit: &'a StaffRequest, computer: &'a v1::Computer) -> &'a str {
     visit.units.iter().find(|unit| unit.id == computer.unit_id).map_or(&computer.unit, |unit| &unit.name)
 }
 

@@ -24,13 +24,13 @@ const FULLY_LINKED_MAX: usize = 5;
 #[template(path = "protection_network.html")]
 pub(super) struct Picture<'a> {
     height: usize,
-    boxes: Vec<Placed<'a>>,
+    boxes: Vec<NodeBox<'a>>,
     /// Each link's CSS class and SVG path.
     links: Vec<(&'static str, String)>,
     sentences: Vec<String>,
 }
 
-struct Placed<'a> {
+struct NodeBox<'a> {
     place: &'a v1::ProtectionPlace,
     x: usize,
     y: usize,
@@ -52,10 +52,10 @@ impl<'a> Picture<'a> {
     pub(super) fn of(report: &'a v1::GetProtectionResponse) -> Self {
         let top = report.places.iter().find(|place| place.off_site);
         let mut boxes =
-            Vec::from_iter(top.map(|place| Placed { place, x: (WIDTH - BOX_WIDTH) / 2, y: 0, is_on_top: true }));
+            Vec::from_iter(top.map(|place| NodeBox { place, x: (WIDTH - BOX_WIDTH) / 2, y: 0, is_on_top: true }));
         for (nth, place) in report.places.iter().filter(|place| Some(*place) != top).enumerate() {
             let y = top.map_or(0, |_| FIRST_ROW) + nth / 2 * ROW;
-            boxes.push(Placed { place, x: nth % 2 * (WIDTH - BOX_WIDTH), y, is_on_top: false });
+            boxes.push(NodeBox { place, x: nth % 2 * (WIDTH - BOX_WIDTH), y, is_on_top: false });
         }
         let (mut links, mut sentences) = (Vec::new(), succession(&report.places));
         for link in &report.links {
@@ -86,7 +86,7 @@ impl<'a> Picture<'a> {
     }
 }
 
-impl Placed<'_> {
+impl NodeBox<'_> {
     fn name(&self) -> String {
         let name = &self.place.name;
         if name.chars().count() > NAME_CHARS_MAX { format!("{name:.0$}…", NAME_CHARS_MAX - 1) } else { name.clone() }

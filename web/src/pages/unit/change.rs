@@ -4,7 +4,7 @@ use super::{entries, show};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -23,7 +23,7 @@ const END_OF_TIME_MS: i64 = 253_402_300_799_000;
 /// At most this many bookings are named when they prevent retiring a professional or a room.
 const BOOKINGS_SHOWN_MAX: usize = 5;
 
-pub(in crate::pages) async fn change(visit: Visit) -> Answer {
+pub(in crate::pages) async fn change(visit: StaffRequest) -> Answer {
     match visit.change_in_network(write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
@@ -31,12 +31,12 @@ pub(in crate::pages) async fn change(visit: Visit) -> Answer {
 }
 
 /// The professionals of all units.
-pub(in crate::pages) async fn professionals(visit: &Visit) -> Result<Vec<v1::Practitioner>, Error> {
+pub(in crate::pages) async fn professionals(visit: &StaffRequest) -> Result<Vec<v1::Practitioner>, Error> {
     let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
     visit.cluster.practitioners(request).try_collect().await
 }
 
-async fn write(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let kind = match fields.get("tipo") {
         "unidade" => EntryKind::Unit,
@@ -59,7 +59,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("/unidade?unidade={slug}&salvo=1"))
 }
 
-async fn add(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+async fn add(visit: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let (id, unit_id) = (visit.call.fields.id("novo")?, visit.unit.id.clone());
     let name = free_name(visit, kind, &id).await?;
     let written = if kind == EntryKind::Room {
@@ -77,7 +77,7 @@ async fn add(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
 }
 
 /// Adds a unit and returns its short name. The id derives from that name as in an import, so a later import finds the unit.
-async fn add_unit(visit: &Visit) -> Result<String, Problem> {
+async fn add_unit(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let slug = fields.get("sigla").to_lowercase();
     if slug == WHOLE_NETWORK || slug.parse::<Slug>().is_err() {
@@ -100,7 +100,7 @@ async fn add_unit(visit: &Visit) -> Result<String, Problem> {
     Ok(slug)
 }
 
-async fn save(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+async fn save(visit: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let (fields, id) = (&visit.call.fields, visit.call.fields.id("id")?);
     let name = free_name(visit, kind, &id).await?;
     visit
@@ -114,7 +114,7 @@ async fn save(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
     Ok(())
 }
 
-async fn retire(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+async fn retire(visit: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let id = visit.call.fields.id("id")?;
     let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.clone(), undo: false };
     let Err(error) = visit.cluster.retire_entry(request).await else { return Ok(()) };
@@ -127,7 +127,7 @@ async fn retire(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
 }
 
 /// Lists the times of the bookings that prevent a retirement, as far as this person may see them.
-async fn coming_bookings(visit: &Visit, kind: EntryKind, id: Bytes) -> Option<String> {
+async fn coming_bookings(visit: &StaffRequest, kind: EntryKind, id: Bytes) -> Option<String> {
     let of = match kind {
         EntryKind::Practitioner => Of::PractitionerId(id),
         EntryKind::Room => Of::RoomId(id),
@@ -151,7 +151,7 @@ async fn coming_bookings(visit: &Visit, kind: EntryKind, id: Bytes) -> Option<St
 }
 
 /// Returns the typed name. Refuses a name that another entry of the kind has, because reception could not tell the two apart.
-async fn free_name(visit: &Visit, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
+async fn free_name(visit: &StaffRequest, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
     let name = visit.call.fields.get("nome");
     if name.is_empty() {
         return Err(Problem::field("nome"));

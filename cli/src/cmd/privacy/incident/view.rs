@@ -7,7 +7,7 @@ use crate::cmd::privacy::view::{SignedFiles, day, if_set, toned};
 use crate::ids;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::when::{birth_date_told, rfc3339_if_set};
+use crate::when::{format_birth_date, rfc3339_if_set};
 use plantao_message::Phrase;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{
@@ -262,7 +262,7 @@ pub(in crate::cmd::privacy) fn file(
 
 pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
     let row = |patient: &AffectedPatient| {
-        let (born, phones) = (birth_date_told(&patient.birth_date, lang), patient.phones.join(", "));
+        let (born, phones) = (format_birth_date(&patient.birth_date, lang), patient.phones.join(", "));
         [patient.name.clone(), born, phones, patient.email.clone(), ids::text(&patient.id), patient.civil_name.clone()]
             .map(Cell::from)
             .into()

@@ -19,7 +19,7 @@ const COMPLIANCE: &str = "COMPLIANCE";
 /// The target date advances in steps of this size. Each step costs one request per chunk, and locks cannot be shortened.
 const RENEW_EVERY_MS: i64 = 60 * DAY_MS;
 /// The default retention must be this long: restoring to 30 days ago needs a snapshot that may be four weeks older.
-const NEEDED_DAYS: u32 = 60;
+const DEFAULT_RETENTION_DAYS_MIN: u32 = 60;
 /// Number of locks that are extended concurrently. A failed run leaves gaps only within one batch.
 const BATCH: usize = 16;
 
@@ -45,7 +45,7 @@ impl Bucket {
     }
 
     /// Keeps every image locked for at least 30 more days. Returns warnings about locks that are weak, short or not extended.
-    pub(super) async fn keep_locked(&self, now_ms: i64) -> Vec<BucketWarning> {
+    pub(super) async fn extend_image_locks(&self, now_ms: i64) -> Vec<BucketWarning> {
         let not_renewed = |error: CallError| BucketWarning::LocksNotRenewed { why: error.to_string() };
         let lock = match self.default_lock().await {
             Ok(lock) => lock,
@@ -59,7 +59,7 @@ impl Bucket {
             }
             Err(error) => Some(not_renewed(error)),
         };
-        let short = (lock.days < NEEDED_DAYS).then_some(BucketWarning::ShortLock { days: lock.days });
+        let short = (lock.days < DEFAULT_RETENTION_DAYS_MIN).then_some(BucketWarning::ShortLock { days: lock.days });
         weak.into_iter().chain(short).chain(images).collect()
     }
 

@@ -128,7 +128,7 @@ impl Files for Bucket {
         {
             return Ok(current);
         }
-        self.original(path, current, &|bytes| versions::fits_name(path, bytes) != Some(false)).await
+        self.original(path, current, &|bytes| versions::matches_file_name(path, bytes) != Some(false)).await
     }
 
     async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
@@ -182,8 +182,8 @@ impl Backend for Bucket {
 
     async fn protect(&self, now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
         let mut warnings = self.check_lifecycle().await;
-        warnings.extend(self.keep_locked(now_ms).await);
-        // `keep_locked` has already warned if the access key may not list versions.
+        warnings.extend(self.extend_image_locks(now_ms).await);
+        // `extend_image_locks` has already warned if the access key may not list versions.
         let files = self.histories_if_allowed("").await?.unwrap_or_default();
         if files.values().any(versions::History::is_cold) { Err(self.cold_storage()) } else { Ok(warnings) }
     }

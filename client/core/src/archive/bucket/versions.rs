@@ -210,7 +210,7 @@ fn never_changes(path: &str) -> bool {
 }
 
 /// Whether `bytes` have the digest or the format that the file name implies; `None` if the name implies neither.
-pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
+pub(super) fn matches_file_name(path: &str, bytes: &[u8]) -> Option<bool> {
     if let Some(id) = parse_chunk_path(path) {
         return Some(blake3::hash(bytes) == id);
     }
@@ -229,7 +229,7 @@ pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
 /// Whether the current version can be used without checking earlier versions.
 pub(super) fn is_final(path: &str, bytes: &[u8]) -> bool {
     // The name of an encrypted file has only four bytes of its digest, which a thief could forge.
-    !path.ends_with(".plt") && fits_name(path, bytes).unwrap_or_else(|| !never_changes(path))
+    !path.ends_with(".plt") && matches_file_name(path, bytes).unwrap_or_else(|| !never_changes(path))
 }
 
 #[cfg(test)]
@@ -300,10 +300,14 @@ mod tests {
         let log = format!("archive/node-1-aaaaaaaa/log/20261222T175501.250Z-1-2-0-{}.plt", &hex[..8]);
         let chunk = chunk_path(blake3::hash(b"good").as_bytes());
         for path in [&list, &log, &chunk] {
-            assert_eq!((fits_name(path, b"good"), fits_name(path, b"bad")), (Some(true), Some(false)), "{path}");
+            assert_eq!(
+                (matches_file_name(path, b"good"), matches_file_name(path, b"bad")),
+                (Some(true), Some(false)),
+                "{path}"
+            );
         }
         let head = "archive/node-1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256";
-        assert_eq!(fits_name(head, b"good"), None);
+        assert_eq!(matches_file_name(head, b"good"), None);
         let is_final = [&list, &chunk, "copy.id", &log, head].map(|path| is_final(path, b"good"));
         assert_eq!(is_final, [true, true, false, false, false]);
         let count = head.replace("sha256", "images");

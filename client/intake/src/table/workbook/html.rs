@@ -1,6 +1,6 @@
 //! The rows of an HTML table. Many programs produce HTML for "export to Excel", and close few of their tags.
 
-use super::Filling;
+use super::RowBuilder;
 use crate::LINE_BYTES_MAX;
 use crate::table::packed::without_entities;
 use crate::table::rows::{COLUMNS_MAX, Origin, Row, Rows};
@@ -40,7 +40,7 @@ impl<R: Read + Seek> Rows for Html<R> {
 
 #[derive(Default)]
 struct Page {
-    filling: Filling,
+    filling: RowBuilder,
     line: u32,
     column: usize,
     /// The text of the open cell, and how many columns it spans.

@@ -80,12 +80,12 @@ fn invalid(fault: Fault) -> io::Error {
 
 /// Builds a row from cells, and enforces the limits on columns and bytes.
 #[derive(Default)]
-struct Filling {
+struct RowBuilder {
     row: Row,
     bytes: usize,
 }
 
-impl Filling {
+impl RowBuilder {
     fn put(&mut self, column: usize, text: String) {
         self.bytes = self.bytes.saturating_add(text.len());
         if column >= COLUMNS_MAX {

@@ -1,7 +1,7 @@
 //! The rows of an ODS workbook, streamed. `calamine` would expand a few repeated cells to gigabytes, and gives no notes.
 
 use super::xml::{self, Element, Node};
-use super::{Filling, invalid, number_text};
+use super::{RowBuilder, invalid, number_text};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
 use crate::table::cells;
@@ -100,7 +100,7 @@ struct Sheet {
     lines_before: u32,
     row_count: u32,
     repeated: u32,
-    filling: Filling,
+    filling: RowBuilder,
     column: usize,
     cell: Cell,
 }

@@ -1,6 +1,6 @@
 //! The rows of an XLS workbook. The library holds all sheets in memory.
 
-use super::{Filling, guarded, invalid, text_of};
+use super::{RowBuilder, guarded, invalid, text_of};
 use crate::fault::Fault;
 use crate::table::rows::{Origin, Row, Rows};
 use calamine::{Data, DataRef, Range, Reader, SheetVisible, XlsError, XlsOptions};
@@ -76,7 +76,7 @@ impl Rows for SheetRows {
         let cells = self.cells.as_ref().ok_or_else(|| invalid(Fault::Damaged))?;
         let (top, left) = cells.start().unwrap_or_default();
         let _ = (top.saturating_add(1)..).zip(cells.rows()).try_for_each(|(line, values)| {
-            let mut filling = Filling::default();
+            let mut filling = RowBuilder::default();
             for (column, value) in (left as usize..).zip(values).filter(|(_, value)| **value != Data::Empty) {
                 filling.put(column, text_of(borrowed(value)));
             }

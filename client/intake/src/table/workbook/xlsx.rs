@@ -3,7 +3,7 @@
 //! Merged cells are not filled, because a sheet lists them only at its end.
 
 use super::marks::{self, SheetMarks};
-use super::{Filling, guarded, invalid, text_of};
+use super::{RowBuilder, guarded, invalid, text_of};
 use crate::fault::Fault;
 use crate::table::cells;
 use crate::table::rows::{Origin, Row, Rows};
@@ -61,11 +61,11 @@ impl<R: Read + Seek> Rows for SheetRows<'_, R> {
         }
         let (xlsx, marks) = (&mut *self.xlsx, self.marks);
         let mut reader = guarded(move || calamine::Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(invalid)?;
-        let mut finish = |filling: &mut Filling, line: u32| {
+        let mut finish = |filling: &mut RowBuilder, line: u32| {
             let marks = marks.and_then(|marks| marks.rows.get(&line)).cloned().unwrap_or_default();
             visit(Row { marks, ..filling.finish(line) })
         };
-        let (mut filling, mut current) = (Filling::default(), 0);
+        let (mut filling, mut current) = (RowBuilder::default(), 0);
         while let Some(cell) = guarded(|| reader.next_cell_with_formula_metadata()).map_err(invalid)? {
             let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
             if line < current {

@@ -41,7 +41,7 @@ pub(in crate::app) async fn find_stand_in(
 }
 
 /// Serves requests with `local` while the disk works, and forwards them to another node while the disk is faulty.
-pub(in crate::app) fn around_bad_disk(local: Handler, consensus: Consensus, relay: Relay) -> Handler {
+pub(in crate::app) fn forward_while_disk_is_bad(local: Handler, consensus: Consensus, relay: Relay) -> Handler {
     Arc::new(move |request| {
         let path = request.uri().path();
         let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(SERVICES));

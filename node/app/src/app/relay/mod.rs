@@ -14,7 +14,7 @@ mod bad_disk;
 mod inbound;
 mod outbound;
 
-pub(super) use bad_disk::{around_bad_disk, find_stand_in};
+pub(super) use bad_disk::{find_stand_in, forward_while_disk_is_bad};
 pub(super) use inbound::Relayed;
 pub(super) use outbound::{Relay, find_target, progress};
 

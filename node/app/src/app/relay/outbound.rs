@@ -116,7 +116,7 @@ impl Relay {
         let answer = async { channel.clone().ready_oneshot().await?.call(request).await };
         match answer.await {
             Ok(response) => response,
-            Err(error) if never_left(&error) => self.nobody(),
+            Err(error) if failed_before_sending(&error) => self.nobody(),
             Err(_) => Status::unavailable(
                 "the node that was handling the request disconnected; send it again with the same request id",
             )
@@ -126,7 +126,7 @@ impl Relay {
 }
 
 /// Whether the error is a failure to connect, in which case the request certainly had no effect.
-fn never_left(error: &(dyn std::error::Error + 'static)) -> bool {
+fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.take(8).any(|error| error.is::<ConnectError>() || error.is::<tonic::ConnectError>())
 }

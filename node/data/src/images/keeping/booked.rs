@@ -1,6 +1,6 @@
 //! Finds the images and documents that staff will ask for soonest: those of the patients who are booked for today or tomorrow.
 
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
 use plantao_domain::view::Order;
 use plantao_domain::{ClusterTime, Interval, NodeId, PatientId, UnitId, UploadId, View, ViewFault};
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ pub(super) fn uploads(view: &dyn View, node: NodeId, now: ClusterTime) -> Result
 fn patients(view: &dyn View, unit: UnitId, days: Interval) -> Result<Vec<PatientId>, ViewFault> {
     let (mut found, mut after) = (Vec::new(), None);
     while found.len() < BOOKINGS_MAX {
-        let page = rows::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::Held, after, PAGE_ROWS_MAX)?;
+        let page = rows::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
         found.extend(page.iter().map(|(_, row)| row.patient));
         let Some((id, row)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
         after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });

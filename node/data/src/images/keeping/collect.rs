@@ -17,7 +17,7 @@ use super::{Keeper, named};
 use crate::requests::{Consistency, Error};
 use plantao_domain::images::{self, ChunkEpoch, PART_CHUNKS_MAX, UPLOAD_MS_MAX, may_unlink};
 use plantao_domain::planted::{Bug, planted};
-use plantao_domain::rows::{self, PAGE_ROWS_MAX, StoreOf, TombstoneRow};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX, StoreRef, TombstoneRow};
 use plantao_domain::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault};
 use plantao_node_store::chunks::{ChunkStore, Presence, Removal};
 use std::collections::VecDeque;
@@ -110,17 +110,17 @@ fn log_failure(done: Result<(), Error>) {
 }
 
 /// Catches up with the leader, and returns this node's chunk directory and its identity in the rows, if it is registered.
-async fn here(keeper: &Keeper) -> Result<Option<(StoreOf, ChunkStore)>, Error> {
+async fn here(keeper: &Keeper) -> Result<Option<(StoreRef, ChunkStore)>, Error> {
     keeper.requests.settle(Consistency::Linearizable).await?;
     let (registered, store) = (keeper.chunks.registered()?, keeper.chunks.store().cloned());
     let node = keeper.chunks.node();
-    Ok(registered.zip(store).map(|(incarnation, store)| (StoreOf { node, incarnation }, store)))
+    Ok(registered.zip(store).map(|(incarnation, store)| (StoreRef { node, incarnation }, store)))
 }
 
 /// Returns the tombstones that wait for this directory and are older than `delete_after`.
 fn due(
     view: &dyn View,
-    us: StoreOf,
+    us: StoreRef,
     now: ClusterTime,
     delete_after: Duration,
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
@@ -206,7 +206,7 @@ fn allows<V: View + Send + Sync + ?Sized + 'static>(
 fn orphans(
     view: &dyn View,
     store: &ChunkStore,
-    us: StoreOf,
+    us: StoreRef,
     written_before: ClusterTime,
 ) -> Result<Vec<ChunkEpoch>, ViewFault> {
     let (mut found, mut after) = (Vec::new(), None);

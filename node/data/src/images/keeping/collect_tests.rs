@@ -7,8 +7,8 @@ use plantao_domain::rows::{PartOf, UploadState};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-fn us() -> StoreOf {
-    StoreOf { node: US, incarnation: incarnation(1) }
+fn us() -> StoreRef {
+    StoreRef { node: US, incarnation: incarnation(1) }
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn quiet_time_counts_from_the_last_sighting_of_an_earlier_epoch() {
 #[test]
 fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
     let mut rows = Rows::default();
-    let other = StoreOf { node: US, incarnation: incarnation(9) };
+    let other = StoreRef { node: US, incarnation: incarnation(9) };
     for (n, made, waiting) in [(1, 0, us()), (2, 86_400_000, us()), (3, 0, other)] {
         rows.tombstone(chunk(n).0, 1, made, None, waiting);
     }
@@ -94,7 +94,7 @@ fn an_unreferenced_chunk_is_an_orphan_once_it_is_old_enough() {
     rows.part(PartOf { upload: upload(2), part: 0 }, &[chunk(2).0]);
     // One tombstone waits for this directory. The other waits only for another node, because its chunk has since come back here.
     rows.tombstone(chunk(3).0, 4, 0, None, us());
-    rows.tombstone(chunk(4).0, 4, 0, None, StoreOf { node: NodeId(2), incarnation: incarnation(2) });
+    rows.tombstone(chunk(4).0, 4, 0, None, StoreRef { node: NodeId(2), incarnation: incarnation(2) });
     let left_over = |before| orphans(&rows.0, &store, us(), before).unwrap();
     assert!(left_over(at(0)).is_empty(), "an upload may still be under way");
     let mut expected = vec![ChunkEpoch { chunk: chunk(4).0, epoch: 4 }, ChunkEpoch { chunk: chunk(5).0, epoch: 0 }];

@@ -53,7 +53,7 @@ use std::time::{Duration, Instant};
 pub const FINDINGS_MAX: usize = 1_024;
 
 /// A bad copy causes a warning for this long.
-const BAD_LATELY: Duration = Duration::from_secs(24 * 60 * 60);
+const BAD_COPY_WARNING_TTL: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The intervals and delays of this node's maintenance tasks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -100,7 +100,7 @@ impl KeepingFigures {
     /// Whether a bad copy was found within the last day.
     pub fn bad_lately(&self) -> bool {
         let at = *self.bad_at.lock().unwrap_or_else(PoisonError::into_inner);
-        at.is_some_and(|at| at.elapsed() < BAD_LATELY)
+        at.is_some_and(|at| at.elapsed() < BAD_COPY_WARNING_TTL)
     }
 
     fn note_bad(&self) {

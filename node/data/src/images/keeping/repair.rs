@@ -59,7 +59,7 @@ const LATER_MAX: usize = 8_192;
 const COMPARE_AGAIN: Duration = Duration::from_secs(30);
 /// A comparison looks up rows in random order, which takes hours on a hard disk. So its result stays valid for this long, unless
 /// a chunk leaves the directory.
-const COMPARISON_HOLDS: Duration = Duration::from_secs(24 * 3_600);
+const COMPARISON_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A part that is being completed.
 struct PartWork {
@@ -367,7 +367,7 @@ impl Repair {
                 self.comparing = false;
                 if let Some(departures) = departures {
                     let is_whole = compared.as_ref().is_ok_and(Vec::is_empty);
-                    self.compared = is_whole.then(|| (departures, Instant::now() + COMPARISON_HOLDS));
+                    self.compared = is_whole.then(|| (departures, Instant::now() + COMPARISON_TTL));
                 }
                 match compared {
                     Ok(lost) => {

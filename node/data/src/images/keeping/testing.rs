@@ -4,7 +4,7 @@
 use plantao_domain::cluster::NodeRow;
 use plantao_domain::images::{ChunkEntry, MediaType, part_digest};
 use plantao_domain::rows::{
-    self, Amount, ChunkRow, ExpectedRow, ImageRow, PartOf, PartRow, ReceiptRow, StoreOf, StoreRow, TombstoneRow,
+    self, Amount, ChunkRow, ExpectedRow, ImageRow, PartOf, PartRow, ReceiptRow, StoreRef, StoreRow, TombstoneRow,
     UploadRow, UploadState,
 };
 use plantao_domain::*;
@@ -147,7 +147,14 @@ impl Rows {
         self.put(rows::receipt_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: at(0) });
     }
 
-    pub(crate) fn tombstone(&mut self, chunk: ChunkId, epoch: u64, made: i64, of: Option<PatientId>, waiting: StoreOf) {
+    pub(crate) fn tombstone(
+        &mut self,
+        chunk: ChunkId,
+        epoch: u64,
+        made: i64,
+        of: Option<PatientId>,
+        waiting: StoreRef,
+    ) {
         self.put(
             rows::tombstone_key(chunk),
             &TombstoneRow { epoch, at: at(made), patient: of, waiting: vec![waiting] },

@@ -85,7 +85,7 @@ fn nodes_with_a_receipt_are_asked_first_and_deleted_chunks_are_not_fetched() {
     // This receipt is from a directory that is gone.
     rows.receipt(of, NodeId(3), incarnation(9));
     assert_eq!(ask(&rows), Some(vec![5, 2, 4, 3]));
-    let us = rows::StoreOf { node: US, incarnation: incarnation(1) };
+    let us = rows::StoreRef { node: US, incarnation: incarnation(1) };
     rows.tombstone(id, 1, 0, Some(patient(1)), us);
     assert_eq!(ask(&rows), None);
 }

@@ -13,7 +13,7 @@ mod reports;
 mod store;
 
 pub use error::RepositoryError;
-pub use store::Admitted;
+pub use store::IncomingFile;
 
 use super::Images;
 use crate::requests::clinic::computers::is_password_of;

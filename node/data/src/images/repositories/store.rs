@@ -26,7 +26,7 @@ use tokio::sync::OwnedSemaphorePermit;
 const CHUNKS_AT_ONCE: usize = 2;
 
 /// A file that the node has agreed to receive, with the pieces received so far.
-pub struct Admitted {
+pub struct IncomingFile {
     computer: ComputerRow,
     file: FileName,
     bytes: u64,
@@ -36,7 +36,7 @@ pub struct Admitted {
     _memory: OwnedSemaphorePermit,
 }
 
-impl Admitted {
+impl IncomingFile {
     /// Adds the next MiB of the file, or its remainder.
     ///
     /// # Errors
@@ -89,30 +89,30 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn begin(&self, access: &Access, file: FileName, bytes: u64) -> Result<Admitted, RepositoryError> {
+    pub async fn begin(&self, access: &Access, file: FileName, bytes: u64) -> Result<IncomingFile, RepositoryError> {
         let (computer, admission) = self.admit(access, file, bytes).await?;
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let memory = Arc::clone(&self.intake).try_acquire_many_owned(permits).map_err(|_| Error::Busy)?;
         let awaits_report = access.reports && file.kind == FileKind::Snapshot;
         let flaw = awaits_report.then_some(Flaw::Unreported);
-        Ok(Admitted { computer, file, bytes, admission, flaw, pieces: Vec::new(), _memory: memory })
+        Ok(IncomingFile { computer, file, bytes, admission, flaw, pieces: Vec::new(), _memory: memory })
     }
 
     /// Returns once the file is on this node's disk, and in the log.
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn store(&self, admitted: Admitted) -> Result<(), RepositoryError> {
+    pub async fn store(&self, admitted: IncomingFile) -> Result<(), RepositoryError> {
         // A separate task writes, or a sender that disconnects before the log entry would leave chunks outside the quota.
         let repositories = self.clone();
         work::spawn(async move { repositories.write(admitted).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn write(&self, admitted: Admitted) -> Result<(), RepositoryError> {
+    async fn write(&self, admitted: IncomingFile) -> Result<(), RepositoryError> {
         if admitted.missing_bytes() > 0 {
             return Err(invalid("data", Phrase("request-ends-before-file")));
         }
-        let Admitted { computer, file, bytes, admission, flaw, pieces, _memory } = admitted;
+        let IncomingFile { computer, file, bytes, admission, flaw, pieces, _memory } = admitted;
         if file.kind != FileKind::Config && sha256(pieces.clone()).await? != file.sha256 {
             return Err(RepositoryError::OtherDigest);
         }

@@ -7,7 +7,7 @@ use plantao_domain::agenda::{Block, Slot, blocks, check_in};
 use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, AuditFrom, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
 use plantao_message::Phrase;
 use std::collections::{BTreeMap, BTreeSet};
@@ -161,8 +161,8 @@ impl Requests {
                 (Module::Patients, Action::Amend, _) => {
                     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
                     for patient in registrations {
-                        let of = AgendaOf::Patient(patient);
-                        let bookings = rows::agenda(view, of, ever, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+                        let of = AgendaOwner::Patient(patient);
+                        let bookings = rows::agenda(view, of, ever, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
                         bookings.iter().for_each(|(_, row)| outdated.add(&row.slot));
                     }
                 }
@@ -189,7 +189,7 @@ fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Bookin
     let mut all: Vec<Booking> = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
         let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        all.extend(rows::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::All, after, PAGE_ROWS_MAX)?);
+        all.extend(rows::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::All, after, PAGE_ROWS_MAX)?);
         if all.len() < full_pages * PAGE_ROWS_MAX {
             break;
         }

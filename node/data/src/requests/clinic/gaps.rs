@@ -3,7 +3,7 @@
 use crate::requests::outbox::Undecided;
 use crate::requests::{Error, Requests};
 use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRow};
-use plantao_domain::separation::mixed_since;
+use plantao_domain::separation::wrong_merge_since;
 use plantao_domain::{ClusterTime, NodeId, PatientId, UnitId};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -66,7 +66,7 @@ impl Requests {
         ];
         let mut gaps = self.gaps_of_network(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
-        gaps.extend(mixed_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
+        gaps.extend(wrong_merge_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
         match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(self.pairs_of(patient))).await {
             Ok(Ok(pairs)) => {
                 let others = Vec::from_iter(pairs.iter().filter(|pair| !pair.is_told_apart).map(|pair| pair.ids[1]));
@@ -84,7 +84,7 @@ impl Requests {
     pub fn gaps_of_network(&self, of_unit: Option<UnitId>) -> Result<Vec<Gap>, Error> {
         let now = self.consensus().time().millis();
         let ago = |ms: i64| ClusterTime::saturating_from_millis(now.saturating_sub(ms));
-        if self.is_without_news() {
+        if self.is_isolated_from_peers() {
             return Ok(vec![Gap::CutOff { since: ago(self.data_age_ms()) }]);
         }
         let (silent, mut gaps) = (self.all_silent_units()?, Vec::new());

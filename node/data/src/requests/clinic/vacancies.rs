@@ -8,7 +8,7 @@ use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::AppointmentState::Closed;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::Resource;
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, Occupancy, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, Occupancy, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, RoomId, UnitId, View, ViewFault};
 use plantao_message::Phrase;
 use std::collections::btree_map::Entry;
@@ -52,13 +52,13 @@ impl Requests {
         let day = Interval { start: ClusterTime::saturating_from_millis(hours.start.millis() - USUAL_MS), ..hours };
         let held = |of| rows::agenda_entries(view, of, Occupancy::Held, day, None, PAGE_ROWS_MAX);
         let worked =
-            BTreeSet::from_iter(held(AgendaOf::Practitioner(slot.practitioner))?.iter().map(|it| it.appointment));
+            BTreeSet::from_iter(held(AgendaOwner::Practitioner(slot.practitioner))?.iter().map(|it| it.appointment));
         let mut ranked = Vec::new();
         for (room, _) in rows::rooms(view, Some(slot.unit), None, PAGE_ROWS_MAX)?
             .into_iter()
             .filter(|(_, row)| row.retired_at.is_none())
         {
-            let (slot, uses) = (Slot { room, ..slot }, held(AgendaOf::Room(room))?);
+            let (slot, uses) = (Slot { room, ..slot }, held(AgendaOwner::Room(room))?);
             let obstacle = agenda::obstacle(view, &slot, patient, &Overlap::Refuse, moved)?;
             let is_usual = uses.iter().any(|entry| worked.contains(&entry.appointment));
             let used_ms: i64 = uses.iter().map(|entry| entry.end.millis() - entry.start.millis()).sum();
@@ -101,7 +101,7 @@ impl Requests {
 /// Returns the unit's upcoming bookings that overlap any block. An encaixe is left out, because its overlap may be intended.
 fn under_any_block(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
     let (coming, mut blocks, mut found) = (Interval { start: now, end: ClusterTime::MAX }, BTreeMap::new(), Vec::new());
-    for (id, row) in held_bookings(view, AgendaOf::Unit(unit), coming)? {
+    for (id, row) in held_bookings(view, AgendaOwner::Unit(unit), coming)? {
         let (Interval { start, end }, mut is_blocked) = (row.slot.interval, false);
         for resource in [Resource::Practitioner(row.slot.practitioner), Resource::Room(row.slot.room)] {
             let own = match blocks.entry(resource) {
@@ -117,11 +117,11 @@ fn under_any_block(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Ve
     Ok(found)
 }
 
-fn held_bookings(view: &dyn View, of: AgendaOf, during: Interval) -> Result<Vec<Booking>, ViewFault> {
+fn held_bookings(view: &dyn View, of: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
     let mut all: Vec<Booking> = Vec::new();
     loop {
         let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        let page = rows::agenda(view, of, during, AgendaShow::Held, after, PAGE_ROWS_MAX)?;
+        let page = rows::agenda(view, of, during, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
         let is_last = page.len() < PAGE_ROWS_MAX;
         all.extend(page);
         if is_last {

@@ -129,7 +129,7 @@ impl Entry {
 }
 
 /// Why the file of a request cannot be decrypted.
-pub(super) enum Unopened {
+pub(super) enum EntryOpenError {
     /// The request's unit is unknown, perhaps because this node is still catching up.
     UnknownUnit,
     Damaged,
@@ -142,12 +142,12 @@ impl Requests {
         Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), &frame.0].concat())
     }
 
-    pub(super) fn open_entry(&self, bytes: &[u8]) -> Result<Result<Entry, Unopened>, Error> {
-        let Some((unit, request, frame)) = split(bytes) else { return Ok(Err(Unopened::Damaged)) };
+    pub(super) fn open_entry(&self, bytes: &[u8]) -> Result<Result<Entry, EntryOpenError>, Error> {
+        let Some((unit, request, frame)) = split(bytes) else { return Ok(Err(EntryOpenError::Damaged)) };
         match self.open_step(&StepRow { request, owner: KeyOwner::Unit(unit), content: Sealed(frame.to_vec()) }) {
             Ok(entry) => Ok(Ok(entry)),
-            Err(Error::NotFound(_)) => Ok(Err(Unopened::UnknownUnit)),
-            Err(Error::Damaged) => Ok(Err(Unopened::Damaged)),
+            Err(Error::NotFound(_)) => Ok(Err(EntryOpenError::UnknownUnit)),
+            Err(Error::Damaged) => Ok(Err(EntryOpenError::Damaged)),
             Err(other) => Err(other),
         }
     }

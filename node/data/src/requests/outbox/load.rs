@@ -1,6 +1,6 @@
 //! Keeps the queue and the disk in step: loads the outbox at a start, imports another outbox, and removes delivered requests.
 
-use super::entry::{Entry, Unopened};
+use super::entry::{Entry, EntryOpenError};
 use super::parts::Parts;
 use super::queue::Waiting;
 use super::{Mirror, accept, derived_request};
@@ -101,7 +101,7 @@ impl Requests {
     fn read_entry(&self, files: &OutboxFiles, name: Name) -> Result<Option<(Entry, usize)>, Error> {
         let opened = files.read(name, |bytes| match self.open_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
-            Ok(Err(Unopened::UnknownUnit)) if self.may_lag() => {
+            Ok(Err(EntryOpenError::UnknownUnit)) if self.may_lag() => {
                 Some(Err(Error::Unavailable { why: Phrase("request-node-lags") }))
             }
             Ok(Err(_)) => None,
@@ -118,7 +118,7 @@ impl Requests {
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
     pub(super) async fn tend_files(&self) -> Result<(), Error> {
         let is_failing = self.outbox().files.mirror() == Mirror::Failing && self.outbox().queue().is_mending_due();
-        let has_more = is_failing && self.outbox().on_disk(OutboxFiles::mend_mirror).await?;
+        let has_more = is_failing && self.outbox().on_disk(OutboxFiles::resync_mirror).await?;
         let is_loaded = self.outbox().queue().is_loaded;
         if self.drop_idle_arrivals() || has_more || !is_loaded {
             self.load_outbox().await?;

@@ -75,7 +75,7 @@ impl Requests {
         let steps = rows::pending_steps(self.view(), item.id)?;
         let steps: Vec<Entry> = steps.iter().map(|step| self.open_step(step)).collect::<Result<_, _>>()?;
         for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, actor, resolution)?) {
-            if self.holds_already(&draft)? {
+            if self.is_already_satisfied(&draft)? {
                 continue;
             }
             if let Some((_, object)) = draft.shape() {
@@ -147,7 +147,7 @@ impl Requests {
                 let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
                 let drafts = steps.iter().filter_map(|step| Some(naming(step.draft()?.clone(), other(step.actor.id))));
                 let mut drafts: Vec<Draft> =
-                    drafts.map(|draft| if is_taken { beside_the_other(item, draft) } else { draft }).collect();
+                    drafts.map(|draft| if is_taken { resolve_id_conflict(item, draft) } else { draft }).collect();
                 drafts.extend(return_to_chart(&drafts));
                 Ok(drafts)
             }
@@ -190,7 +190,7 @@ fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
 
 /// Adapts a draft whose id the cluster has used for different content. A registration becomes a correction, and a record or a
 /// consent gets a derived id.
-fn beside_the_other(item: &PendingRow, mut draft: Draft) -> Draft {
+fn resolve_id_conflict(item: &PendingRow, mut draft: Draft) -> Draft {
     let own = derived_id("beside", &[item.id.as_bytes()]);
     match &mut draft {
         Draft::Patient { id, content, .. } => {

@@ -5,7 +5,7 @@ use super::settings::PROVISIONAL_SPAN_MAX;
 use crate::requests::{Error, Requests};
 use plantao_domain::agenda::Slot;
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
 use plantao_domain::{ClusterTime, Interval, NodeId, UnitId};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -54,7 +54,7 @@ impl Requests {
     }
 
     /// Whether this node itself is the one that is cut off.
-    pub(in crate::requests) fn is_without_news(&self) -> bool {
+    pub(in crate::requests) fn is_isolated_from_peers(&self) -> bool {
         self.is_local() || (self.is_cut_off() && !self.has_majority())
     }
 
@@ -68,8 +68,14 @@ impl Requests {
         for near in
             [Interval { start, end: moved(WORKS_WITHIN_MS) }, Interval { start: moved(-WORKS_WITHIN_MS), end: start }]
         {
-            let bookings =
-                rows::agenda(view, AgendaOf::Practitioner(practitioner), near, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+            let bookings = rows::agenda(
+                view,
+                AgendaOwner::Practitioner(practitioner),
+                near,
+                AgendaFilter::All,
+                None,
+                PAGE_ROWS_MAX,
+            )?;
             if bookings.iter().any(|(_, row)| row.slot.unit == unit) {
                 return Ok(true);
             }

@@ -13,7 +13,7 @@ use plantao_client_core::archive::DAY_MS;
 use plantao_domain::audit::Object;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::people::may_open_chart;
-use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX, PersonRow};
+use plantao_domain::rows::{self, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, PersonRow};
 use plantao_domain::{Actor, ClusterTime, Interval, PatientId, Role};
 use std::time::Duration;
 
@@ -107,8 +107,14 @@ impl Requests {
     pub(in crate::requests) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let home = self.outbox_state()?.1.filter(|home| actor.unit.is_none_or(|own| own == *home));
         for id in rows::same_person(self.view(), patient)? {
-            let all =
-                rows::agenda(self.view(), AgendaOf::Patient(id), self.today()?, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+            let all = rows::agenda(
+                self.view(),
+                AgendaOwner::Patient(id),
+                self.today()?,
+                AgendaFilter::All,
+                None,
+                PAGE_ROWS_MAX,
+            )?;
             if all.iter().any(|(_, row)| Some(row.slot.unit) == home && row.state != AppointmentState::Cancelled) {
                 return Ok(true);
             }

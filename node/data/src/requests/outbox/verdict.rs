@@ -27,7 +27,7 @@ impl Requests {
             // Later requests built on version 1, regardless of how the cluster has changed the object since.
             Decision::Confirmed { .. } if draft.is_creation() => Ok(Verdict::Confirmed(1)),
             Decision::Confirmed { version } => Ok(Verdict::Confirmed(version)),
-            Decision::Refused { .. } if self.holds_already(draft)? => {
+            Decision::Refused { .. } if self.is_already_satisfied(draft)? => {
                 Ok(Verdict::Confirmed(draft.seen_version().map_or(1, |seen| seen.saturating_add(1))))
             }
             Decision::Refused { code } => self.hold(entry, code, None),
@@ -59,7 +59,7 @@ impl Requests {
     }
 
     /// Whether the object is already in the state that this draft asks for.
-    pub(super) fn holds_already(&self, draft: &Draft) -> Result<bool, Error> {
+    pub(super) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool, Error> {
         let view = self.view();
         let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
             Ok(rows::appointment(view, id)?.is_some_and(|row| fits(&row)))

@@ -13,7 +13,7 @@ use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::What;
 use plantao_domain::planted::{Bug, planted};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, RecordCursor};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use plantao_message::Phrase;
@@ -363,34 +363,34 @@ impl Requests {
     pub async fn agenda(
         &self,
         actor: &Actor,
-        of: AgendaOf,
+        of: AgendaOwner,
         interval: Interval,
         after: Option<AgendaCursor>,
         limit: usize,
     ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
         let view = self.view();
         let unit = match of {
-            AgendaOf::Unit(unit) => Some(unit),
-            AgendaOf::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
-            AgendaOf::Room(id) => rows::room(view, id)?.map(|row| row.unit),
+            AgendaOwner::Unit(unit) => Some(unit),
+            AgendaOwner::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
+            AgendaOwner::Room(id) => rows::room(view, id)?.map(|row| row.unit),
             // A patient's bookings may be in several units, so each booking is checked below.
-            AgendaOf::Patient(_) => actor.unit,
+            AgendaOwner::Patient(_) => actor.unit,
         };
         self.may_read(actor, Module::Agenda, unit, Object::Many, None).await?;
-        if let (AgendaOf::Patient(patient), None) = (of, after) {
+        if let (AgendaOwner::Patient(patient), None) = (of, after) {
             self.note_list_of_program(actor, Object::Patient(patient), patient).await?;
         }
         // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
         // appear twice, or in a state that never coexisted with the others.
         let mut page = Ok(Vec::new());
         self.read_at_once(&mut |view| {
-            let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
+            let list = |of| rows::agenda(view, of, interval, AgendaFilter::All, after, limit);
             page = match of {
-                AgendaOf::Patient(patient) => of_person(
+                AgendaOwner::Patient(patient) => of_person(
                     view,
                     patient,
                     (Order::Ascending, limit),
-                    |id| list(AgendaOf::Patient(id)),
+                    |id| list(AgendaOwner::Patient(id)),
                     |(id, row)| (row.slot.interval.start, *id),
                 ),
                 other => list(other),
@@ -398,9 +398,9 @@ impl Requests {
         });
         #[cfg(feature = "planted")]
         if planted(Bug::AgendaOfTwoTimes) {
-            let held = rows::agenda(view, of, interval, AgendaShow::Held, after, limit)?;
+            let held = rows::agenda(view, of, interval, AgendaFilter::Held, after, limit)?;
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-            page = rows::agenda(view, of, interval, AgendaShow::All, after, limit).map(|mut all| {
+            page = rows::agenda(view, of, interval, AgendaFilter::All, after, limit).map(|mut all| {
                 all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
                 all.extend(held);
                 all

@@ -140,7 +140,7 @@ impl Requests {
     ///
     /// # Errors
     /// No leader answers.
-    pub async fn has_come_to(&self, from_index: u64) -> Result<bool, Error> {
+    pub async fn is_log_index_reached(&self, from_index: u64) -> Result<bool, Error> {
         let is_there = || from_index <= self.consensus().progress().index.saturating_add(1);
         if !is_there() {
             self.settle(Consistency::Linearizable).await?;

@@ -36,7 +36,7 @@ struct RestOfList {
 
 /// A batch of people whose bookings and records are still to be counted. Each id comes with its person's index in `people`.
 #[derive(Default)]
-struct Uncounted {
+struct StatisticsBatch {
     people: Vec<PatientId>,
     bookings: Vec<(AppointmentId, usize)>,
     records: Vec<(RecordId, usize)>,
@@ -172,7 +172,7 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub fn each_person_in(&self, period: Interval, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
-        let (view, mut after, mut uncounted) = (self.view(), None, Uncounted::default());
+        let (view, mut after, mut uncounted) = (self.view(), None, StatisticsBatch::default());
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
             let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
@@ -208,8 +208,8 @@ impl Requests {
     }
 
     /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
-    fn count(&self, uncounted: Uncounted, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
-        let Uncounted { people, mut bookings, mut records } = uncounted;
+    fn count(&self, uncounted: StatisticsBatch, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
+        let StatisticsBatch { people, mut bookings, mut records } = uncounted;
         let (view, mut events) = (self.view(), vec![Vec::new(); people.len()]);
         bookings.sort_unstable();
         for (id, person) in bookings {

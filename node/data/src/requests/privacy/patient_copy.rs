@@ -14,7 +14,7 @@ use plantao_domain::audit::Object;
 use plantao_domain::outcome::What;
 use plantao_domain::oversight::{CopyRow, matter};
 use plantao_domain::rows::{
-    self, AgendaCursor, AgendaOf, AgendaShow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
+    self, AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
 };
 use plantao_domain::view::Order::Ascending;
 use plantao_domain::*;
@@ -283,9 +283,10 @@ fn add_places(view: &dyn View, section: Section, patient: PatientId, places: &mu
         Section::Registrations => places.push((*patient.as_bytes(), 1)),
         Section::Accesses => {}
         Section::Bookings => {
-            let (of, ever) = (AgendaOf::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+            let (of, ever) =
+                (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
             let found = all_pages(
-                |after| rows::agenda(view, of, ever, AgendaShow::All, after, PAGE_ROWS_MAX),
+                |after| rows::agenda(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
                 |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
             );
             places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));

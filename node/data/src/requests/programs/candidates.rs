@@ -10,7 +10,7 @@ use plantao_domain::audit::Object;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{
-    self, AgendaCursor, AgendaOf, AgendaShow, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
+    self, AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
     RecordRow,
 };
 use plantao_domain::view::Order::{self, Ascending};
@@ -99,17 +99,19 @@ fn next_bookings(requests: &Requests, asked: &Bookings, last: Option<Cursor>) ->
     });
     let is_only = |occupancy| asked.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
     let show = match (is_only(rows::Occupancy::Held), is_only(rows::Occupancy::Freed)) {
-        (true, false) => AgendaShow::Held,
-        (false, true) => AgendaShow::Freed,
-        _ => AgendaShow::All,
+        (true, false) => AgendaFilter::Held,
+        (false, true) => AgendaFilter::Freed,
+        _ => AgendaFilter::All,
     };
     let list = |of| rows::agenda(view, of, asked.start, show, after, STEP);
     let place = |(id, row): &(AppointmentId, AppointmentRow)| {
         Cursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
     };
-    let found = match (asked.patient, asked.practitioner.map(AgendaOf::Practitioner).or(asked.room.map(AgendaOf::Room)))
-    {
-        (Some(patient), _) => of_person(view, patient, (Ascending, STEP), |id| list(AgendaOf::Patient(id)), place)?,
+    let found = match (
+        asked.patient,
+        asked.practitioner.map(AgendaOwner::Practitioner).or(asked.room.map(AgendaOwner::Room)),
+    ) {
+        (Some(patient), _) => of_person(view, patient, (Ascending, STEP), |id| list(AgendaOwner::Patient(id)), place)?,
         (None, Some(of)) => list(of)?,
         (None, None) => {
             let mut found = Vec::new();
@@ -117,7 +119,7 @@ fn next_bookings(requests: &Requests, asked: &Bookings, last: Option<Cursor>) ->
                 found.extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
             }
             for unit in asked.start_by_unit.keys().filter(|_| asked.identifiers.is_empty()) {
-                found.extend(list(AgendaOf::Unit(*unit))?);
+                found.extend(list(AgendaOwner::Unit(*unit))?);
             }
             found.sort_by_key(place);
             found.truncate(STEP);

@@ -10,7 +10,7 @@ use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::What;
 use plantao_domain::people::programs::program;
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AppointmentRow, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Command, Interval, PatientId, UnitId, View, ViewFault};
 
 pub(super) const ALL_TIMES: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
@@ -104,7 +104,7 @@ fn is_in_trail(
 
 pub(super) fn bookings_of(view: &dyn View, id: PatientId) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
     all_pages(
-        |after| rows::agenda(view, AgendaOf::Patient(id), ALL_TIMES, AgendaShow::All, after, PAGE_ROWS_MAX),
+        |after| rows::agenda(view, AgendaOwner::Patient(id), ALL_TIMES, AgendaFilter::All, after, PAGE_ROWS_MAX),
         |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
     )
 }

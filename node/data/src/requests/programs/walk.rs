@@ -20,7 +20,7 @@ const CHARTS_MAX: usize = 500;
 /// A count gives up after this many candidates.
 const COUNTED_MAX: usize = 100_000;
 /// A count up to this size can reveal who is a patient, as a count by CPF does. So its patients are kept for the audit trail.
-const TELLING_COUNT_MAX: u32 = 10;
+const IDENTIFYING_COUNT_MAX: u32 = 10;
 
 pub(super) struct Walk {
     requests: Requests,
@@ -72,7 +72,7 @@ impl Walk {
                         bytes += found.content.bytes();
                         self.page.objects.push(found);
                     }
-                    Some(_) if count > TELLING_COUNT_MAX => self.page.objects.clear(),
+                    Some(_) if count > IDENTIFYING_COUNT_MAX => self.page.objects.clear(),
                     Some(found) if found.kind == Type::Patient => self.page.objects.push(found),
                     _ => {}
                 }

@@ -25,7 +25,7 @@ use plantao_domain::{Actor, ClusterTime, Command, Outcome, PatientId, RecordId, 
 use tokio::sync::mpsc;
 
 /// Limit on consecutive plans that make no progress.
-const VAIN_MAX: u32 = 3;
+const PLANS_WITHOUT_PROGRESS_MAX: u32 = 3;
 /// Patients and records that are written at once.
 const WRITES_AHEAD: usize = 64;
 
@@ -78,7 +78,7 @@ impl Requests {
                 return Err(Error::OtherPlan);
             }
             (fewest, vain) = if left < fewest { (left, 0) } else { (fewest, vain + 1) };
-            if left == 0 || vain == VAIN_MAX || told.is_closed() {
+            if left == 0 || vain == PLANS_WITHOUT_PROGRESS_MAX || told.is_closed() {
                 return Ok(plan);
             }
             let writer = Writer { requests: self, actor, restore, round };

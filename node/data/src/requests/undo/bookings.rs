@@ -4,7 +4,7 @@
 use super::cycles::{self, Move};
 use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
-use plantao_domain::agenda::{Earlier, RETURNED_MAX, Returned, holders, is_retired};
+use plantao_domain::agenda::{Earlier, RESTORE_BOOKINGS_MAX, Returned, holders, is_retired};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ClusterTime, View, ViewFault};
 
@@ -103,7 +103,7 @@ pub(super) fn sort(view: &dyn View, plan: &mut Plan) -> Result<(), ViewFault> {
         moves.push(Move { id, patient: item.patient, takes, holders });
         places.push(at);
     }
-    let sorted = cycles::entries(&moves, RETURNED_MAX);
+    let sorted = cycles::entries(&moves, RESTORE_BOOKINGS_MAX);
     for (at, obstacle) in sorted.left {
         plan.items[places[at]].step = Step::Leave(obstacle);
     }

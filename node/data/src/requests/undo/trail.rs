@@ -10,7 +10,7 @@
 use super::scope::Scope;
 use crate::requests::Error;
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX, RecordCursor};
+use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::{Actor, ActorId, ClusterTime, Interval, PatientId, View, ViewFault};
 use plantao_message::Phrase;
@@ -121,10 +121,10 @@ fn of_patient(
             _ => break,
         }
     }
-    let (of, always) = (AgendaOf::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+    let (of, always) = (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
     let mut after = None;
     while scope.has(Module::Agenda) && objects.len() <= OBJECTS_MAX {
-        let page = rows::agenda(view, of, always, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+        let page = rows::agenda(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
         objects.extend(page.iter().map(|(id, _)| Object::Appointment(*id)));
         match page.last() {
             Some((id, row)) if page.len() == PAGE_ROWS_MAX => {

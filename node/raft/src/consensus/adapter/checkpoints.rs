@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Longest pause between attempts to replace a damaged snapshot. The pause doubles after each attempt.
 const REPLACE_PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Polling interval while a due snapshot waits for disk space, or is being written.
-const ROOM_EVERY: Duration = Duration::from_secs(1);
+const SNAPSHOT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Writes checkpoints until Raft stops or the store fails. A failed store also stops the applier, and with it the node.
 pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiver<Progress>) {
@@ -103,7 +103,7 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
         }
         // A snapshot needs about as much space as the rows, and must not fill the disk.
         if consensus.disk_space().own() > DiskSpace::Enough {
-            sleep(ROOM_EVERY).await;
+            sleep(SNAPSHOT_POLL_INTERVAL).await;
             continue;
         }
         if consensus.make_snapshot().await.is_err() {
@@ -116,7 +116,7 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
             let is_made = || consensus.status().snapshot_index >= index;
             let waiting = async {
                 while !is_made() {
-                    sleep(ROOM_EVERY).await;
+                    sleep(SNAPSHOT_POLL_INTERVAL).await;
                 }
             };
             if timeout(SNAPSHOT_TIMEOUT, waiting).await.is_ok()

@@ -189,7 +189,7 @@ pub(in crate::consensus) fn append(
 }
 
 /// Encodes an append response. A follower accepts all entries of a request or none, so the response names no entry.
-pub(in crate::consensus) fn wire_appended(
+pub(in crate::consensus) fn wire_append_response(
     result: &AppendResult<TypeConfig>,
     (now_ms, network_ms): (i64, i64),
 ) -> wire::AppendResponse {
@@ -244,7 +244,7 @@ pub(in crate::consensus) fn vote_request(
     Ok(VoteRequest { vote, last_log_id: request.last.map(log_id), leadership_transfer_from })
 }
 
-pub(in crate::consensus) fn wire_voted(response: &VoteResponse<TypeConfig>) -> wire::VoteResponse {
+pub(in crate::consensus) fn wire_vote_response(response: &VoteResponse<TypeConfig>) -> wire::VoteResponse {
     wire::VoteResponse {
         vote: Some(wire_vote(&response.vote)),
         granted: response.vote_granted,
@@ -559,7 +559,7 @@ mod tests {
         let (previous, last) = (id(1, 2, 3), Some(id(1, 2, 5)));
         let conflict = AppendError::Conflict { log_id: previous, hint: None };
         for result in [Ok(last), Err(conflict), Err(AppendError::HigherVote(Vote::new(9, 3)))] {
-            assert_eq!(appended(wire_appended(&result, (0, 0)), Some(previous), last).unwrap(), result);
+            assert_eq!(appended(wire_append_response(&result, (0, 0)), Some(previous), last).unwrap(), result);
         }
         for leadership_transfer_from in [None, Some(Vote::new_committed(8, 2))] {
             let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };
@@ -568,7 +568,7 @@ mod tests {
         // A refused vote must stay refused: an unset field must never decode as a grant.
         for granted in [true, false] {
             let response = VoteResponse::new(Vote::new(9, 3), None, granted);
-            assert_eq!(voted(wire_voted(&response)).unwrap(), response);
+            assert_eq!(voted(wire_vote_response(&response)).unwrap(), response);
         }
         assert!(
             !voted(wire::VoteResponse { vote: Some(wire_vote(&Vote::new(1, 1))), ..Default::default() })

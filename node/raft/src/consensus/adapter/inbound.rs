@@ -181,7 +181,7 @@ impl Consensus {
             vouched.inspect(|committed| self.0.assurance.note_heartbeat(*committed));
         }
         let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
-        let answer = convert::wire_appended(&response, times);
+        let answer = convert::wire_append_response(&response, times);
         Ok(wire::AppendResponse { standing: self.0.recognition.standing(), ..answer })
     }
 
@@ -197,7 +197,7 @@ impl Consensus {
         }
         own(from, &request.vote)?;
         self.admit_candidate(from, standing).await?;
-        let answer = convert::wire_voted(&stopped(self.0.raft.vote(request).await)?);
+        let answer = convert::wire_vote_response(&stopped(self.0.raft.vote(request).await)?);
         Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..answer })
     }
 
@@ -215,9 +215,9 @@ impl Consensus {
         self.admit_candidate(from, standing).await?;
         let offered = request.last_log_id;
         let mut answer = stopped(self.0.raft.pre_vote(request).await)?;
-        answer.vote_granted &= !self.stands_before(from, offered);
+        answer.vote_granted &= !self.outranks_off_site_candidate(from, offered);
         self.note_pre_vote(offered, &answer);
-        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_voted(&answer) })
+        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_vote_response(&answer) })
     }
 
     /// Handles a leadership transfer request from the leader `from`.

@@ -36,7 +36,7 @@ use super::convert::{self, Affiliation, ConvertError};
 use super::log_store::{READ_BYTES_MAX, ballot, entry_id};
 use super::pace::Pace;
 use super::types::{LogId, Member, Snapshot, TypeConfig, Vote};
-use crate::consensus::identity::recognition::{Recognition, RequestBaseline};
+use crate::consensus::identity::recognition::{RequestBaseline, RollbackDetector};
 use crate::consensus::links::abridge::Memory;
 use crate::consensus::links::open_call::{Method, OpenCalls};
 use crate::consensus::time::clocks::PeerClocks;
@@ -68,7 +68,7 @@ pub struct Network {
     channels: PeerChannels,
     clocks: PeerClocks,
     pace: Pace,
-    recognition: Recognition,
+    recognition: RollbackDetector,
 }
 
 impl Network {
@@ -79,7 +79,7 @@ impl Network {
         channels: PeerChannels,
         clocks: PeerClocks,
         pace: Pace,
-        recognition: Recognition,
+        recognition: RollbackDetector,
     ) -> Self {
         Self { us, channels, clocks, pace, recognition }
     }

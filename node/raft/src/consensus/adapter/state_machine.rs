@@ -450,7 +450,7 @@ fn full_directory(error: &snapshot::Error) -> Option<&Path> {
 
 impl SnapshotBuilder {
     /// Retries until a snapshot is built. openraft would stop the node after a failed snapshot, although rows and log are intact.
-    async fn build_at_last(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
+    async fn build_with_retries(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
         let mut pause = RETRY_AFTER;
         loop {
             let error = match self.build().await {
@@ -501,7 +501,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     /// Builds a snapshot and also writes a checkpoint. openraft purges the log up to the returned snapshot, and entries may be
     /// purged only once the snapshot, the state and the archive are durable.
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<Arc<VerifiedSnapshot>>> {
-        let snapshot = self.build_at_last().await?;
+        let snapshot = self.build_with_retries().await?;
         let store = Arc::clone(&self.store);
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;

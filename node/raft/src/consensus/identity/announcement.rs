@@ -16,11 +16,11 @@ use tokio::time::{Instant, sleep};
 
 use super::chains::Chains;
 use super::incarnations::incarnation_in;
-use super::recognition::{Greeting, Recognition};
+use super::recognition::{Greeting, RollbackDetector};
 use super::suspension::Suspension;
 use crate::consensus::adapter::convert::{self, Affiliation};
 use crate::consensus::handle::Consensus;
-use crate::consensus::links::detours::Surveyor;
+use crate::consensus::links::detours::DetourPlanner;
 use crate::consensus::links::hello::{self, HelloPayload};
 use crate::consensus::links::link_probe::callees;
 use crate::consensus::links::reachability::Reachability;
@@ -43,7 +43,7 @@ pub struct Announcement<'a> {
     /// The newest format level that this node reads.
     pub newest_level: u32,
     /// Receives the members' progress reports, and their objections to this node.
-    pub recognition: &'a Recognition,
+    pub recognition: &'a RollbackDetector,
     /// Compares this node's data with the members' data.
     pub chains: &'a Chains,
     pub channels: &'a PeerChannels,
@@ -102,7 +102,7 @@ impl Announcement<'_> {
             links.note_way(member, Some(self.channels.way(member, Lane::Forward)), now);
         }
         let members = self.members.iter().cloned().collect();
-        let map = Surveyor::new(self.us.node).map(&members, &links.links(&[], now), Instant::now());
+        let map = DetourPlanner::new(self.us.node).map(&members, &links.links(&[], now), Instant::now());
         // The node accepts no calls yet, so a control connection would only keep its callers waiting.
         self.channels.tunnels().follow(Map { listens_at: BTreeSet::new(), ..map });
     }
@@ -161,7 +161,7 @@ impl Round {
 
 /// Fetches and saves the peers' progress when this node stops. After a restart, this node then detects any peer that was rolled
 /// back to before the stop.
-pub async fn take_leave(consensus: &Consensus, us: Affiliation, channels: &PeerChannels) {
+pub async fn announce_stop(consensus: &Consensus, us: Affiliation, channels: &PeerChannels) {
     let (status, recognition) = (consensus.status(), consensus.recognition());
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
     let members: Vec<(u64, String)> = callees(&status).into_iter().filter_map(address).collect();

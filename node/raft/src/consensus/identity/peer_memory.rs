@@ -40,7 +40,7 @@ const PEERS_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
 const CONNECTED_MAX: Duration = Duration::from_secs(3);
 /// How long a start without a Hello connection counts as connected, after the leader accepted it or it reported a leader. Both
 /// reports are renewed every second. The time is short because this node cannot see such a start end.
-const WORKS_MAX: Duration = Duration::from_secs(2);
+const MAJORITY_REPORT_TTL: Duration = Duration::from_secs(2);
 /// How long a refused server counts as running after it was last heard.
 const REFUSED_MAX: Duration = Duration::from_secs(5);
 /// A refused server counts as running only after it was heard for this long, because a dead process's messages may still arrive.
@@ -182,7 +182,7 @@ impl PeerState {
 
     /// Whether a majority was recently known to accept the peer's current start.
     fn works(&self, now: Instant) -> bool {
-        is_young(self.worked, WORKS_MAX, now)
+        is_young(self.worked, MAJORITY_REPORT_TTL, now)
     }
 
     /// Checks a peer's report for a rollback or a clone. For a response, `asked` is the history from before the request.

@@ -34,7 +34,7 @@ use plantao_node_store::storage::wal::{Ballot, EntryId};
 
 /// What this node knows about its own progress and that of its peers. Cheap to clone.
 #[derive(Clone)]
-pub struct Recognition(Arc<Inner>);
+pub struct RollbackDetector(Arc<Inner>);
 
 struct Inner {
     /// This node's start count and start ids. With `None`, the node reports no progress, like a version without this check.
@@ -65,7 +65,7 @@ pub struct Begun {
 }
 
 /// A peer's report of a live leader is trusted for this long.
-const LED_AGE_MAX: Duration = Duration::from_secs(5);
+const LEADER_REPORT_TTL: Duration = Duration::from_secs(5);
 /// How long the response to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
 const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 
@@ -101,7 +101,7 @@ pub struct Reverted {
     index: u64,
 }
 
-impl Recognition {
+impl RollbackDetector {
     /// Records this start of the node, and loads each peer's last known progress. `address` is this node's advertised address,
     /// and `applied` is the last entry applied to its rows.
     ///
@@ -370,7 +370,7 @@ impl Recognition {
     /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
     pub fn is_led_elsewhere(&self) -> bool {
         let led = *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner);
-        led.is_some_and(|led| led.elapsed() <= LED_AGE_MAX)
+        led.is_some_and(|led| led.elapsed() <= LEADER_REPORT_TTL)
     }
 
     /// Returns the entry that is committed here at the index of the caller's last committed entry.

@@ -35,7 +35,7 @@ impl Entropy for Same {
 }
 
 /// Starts node `node` on its files in `directory`, with `progress` on its disk.
-fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskProgress) -> Recognition {
+fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskProgress) -> RollbackDetector {
     let identity = NodeIdentity {
         cluster: us(node).cluster,
         cluster_name: "rede".to_owned(),
@@ -48,10 +48,12 @@ fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskPro
     let data = DataDir::new(directory.join(format!("node-{node}")));
     std::fs::create_dir_all(data.root()).unwrap();
     let address = format!("node-{node}:7402");
-    let Ok(recognition) = Recognition::open(&data, &identity, &address, log, None, &Same(start_id)) else { panic!() };
+    let Ok(recognition) = RollbackDetector::open(&data, &identity, &address, log, None, &Same(start_id)) else {
+        panic!()
+    };
     let mut inner = Arc::into_inner(recognition.0).unwrap();
     inner.progress = OwnProgress::new(log.clone(), progress);
-    Recognition(Arc::new(inner))
+    RollbackDetector(Arc::new(inner))
 }
 
 fn connection() -> Connection {
@@ -64,7 +66,7 @@ fn open_connection() -> Connection {
 }
 
 /// A node's detector, its id, and whether it hears a leader.
-type Machine<'a> = (&'a Recognition, u64, bool);
+type Machine<'a> = (&'a RollbackDetector, u64, bool);
 
 /// Exchanges one Hello from `asker` to `asked`, in wire messages.
 async fn hello(asker: Machine<'_>, asked: Machine<'_>) {
@@ -86,7 +88,7 @@ async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<
     asker.answered(greeting, &mut answer, is_led_here).await;
 }
 
-fn denied(recognition: &Recognition, asked: &RequestBaseline, term: u64, index: u64) -> bool {
+fn denied(recognition: &RollbackDetector, asked: &RequestBaseline, term: u64, index: u64) -> bool {
     let vote = Ballot { term, node: 1, committed: true };
     recognition.check_denial(asked, vote, Some(id(term, 1, index))).is_err()
 }
@@ -186,7 +188,7 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
 }
 
 /// Starts three nodes with the same log and `centro` as leader, and a clone of `jardins`.
-async fn network(directory: &Path) -> ([Recognition; 3], Recognition) {
+async fn network(directory: &Path) -> ([RollbackDetector; 3], RollbackDetector) {
     let log = log(directory).await;
     let vote = Some(Ballot { term: 3, node: 1, committed: false });
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote };
@@ -336,7 +338,7 @@ async fn confirmed_start_exposes_a_rollback_after_the_peer_was_killed() {
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
     tokio::time::pause();
-    let start_id = |of: &Recognition| of.start().map(|(_, start_id)| start_id);
+    let start_id = |of: &RollbackDetector| of.start().map(|(_, start_id)| start_id);
     let cofre = start(directory.path(), 3, 3, &log, progress);
     let first = start(directory.path(), 2, 1, &log, progress);
     // Only `cofre` has sent a Hello, so it has no incoming connection whose closing would show that this start ended.
@@ -365,8 +367,8 @@ async fn reopening_the_log_does_not_count_as_a_new_start() {
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
     hello((&jardins, 2, false), (&centro, 1, true)).await;
-    let again = Recognition::go_on(jardins.begun(), &log, None);
-    let start = |of: &Recognition| of.standing().map(|told| (told.starts, told.start_ids));
+    let again = RollbackDetector::go_on(jardins.begun(), &log, None);
+    let start = |of: &RollbackDetector| of.standing().map(|told| (told.starts, told.start_ids));
     assert_eq!(start(&again), start(&jardins));
     assert_eq!(centro.admit_call(2, again.standing()), Ok(()));
 }

@@ -22,9 +22,9 @@ use plantao_node_store::storage::starts::{OldCopy, Starts};
 use plantao_node_store::storage::wal::Ballot;
 
 /// A peer's report of a clone expires after this long unless the peer repeats it. So does the leader's acceptance of this start.
-const WORD_AGE_MAX: Duration = Duration::from_secs(3);
+const VERDICT_TTL: Duration = Duration::from_secs(3);
 /// A dispute that lasts this long is no restart that a peer noticed late: two servers run, and an operator must choose one.
-const TWICE_AFTER: Duration = Duration::from_secs(5);
+const CLONE_CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 
 /// Why this node is suspended.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -75,7 +75,7 @@ struct Dispute {
 }
 
 fn is_young(at: Instant, now: Instant) -> bool {
-    now.saturating_duration_since(at) <= WORD_AGE_MAX
+    now.saturating_duration_since(at) <= VERDICT_TTL
 }
 
 impl Dispute {
@@ -149,7 +149,7 @@ impl Suspensions {
         let since =
             state.disputes.get(&by).filter(|before| led && is_young(before.last, now)).map(|before| before.since);
         let since = since.unwrap_or(now);
-        if now.saturating_duration_since(since) >= TWICE_AFTER && state.lasting.is_none() {
+        if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.lasting.is_none() {
             tracing::error!(
                 code = if matches!(suspension, Suspension::Twice { .. }) { "PLT-2322" } else { "PLT-2321" },
                 by,

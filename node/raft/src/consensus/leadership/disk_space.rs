@@ -18,7 +18,7 @@ use plantao_domain::bounds::MEMBERS_MAX;
 /// The disk counts as full when the free space is below the reserve divided by this number.
 const FULL_DIVISOR: u64 = 4;
 /// Hysteresis: to leave the state low or full, the free space must exceed that state's limit by a tenth.
-const AGAIN_DIVISOR: u64 = 10;
+const HYSTERESIS_DIVISOR: u64 = 10;
 /// A peer's report expires after this long, because the peer is then down or cut off.
 const AGE_MAX: Duration = Duration::from_secs(15);
 
@@ -36,7 +36,7 @@ pub enum DiskSpace {
 impl DiskSpace {
     /// Classifies the free space. The previous state, `before`, provides hysteresis.
     pub fn of(free_bytes: u64, reserve_bytes: u64, before: Self) -> Self {
-        let again = |limit: u64, was: bool| if was { limit.saturating_add(limit / AGAIN_DIVISOR) } else { limit };
+        let again = |limit: u64, was: bool| if was { limit.saturating_add(limit / HYSTERESIS_DIVISOR) } else { limit };
         if free_bytes < again(reserve_bytes / FULL_DIVISOR, before == Self::Full) {
             Self::Full
         } else if free_bytes < again(reserve_bytes, before != Self::Enough) {

@@ -9,11 +9,11 @@ use tokio::time::Instant;
 /// A write that takes this long is a hang. That is far above any busy disk's sync, and short enough for a failover within 15 s.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 /// A hang is reported for this long after it ends, so that a stuttering disk does not count as healthy between two stalls.
-const SOUND_AFTER: Duration = Duration::from_secs(5);
+const HEALTHY_AFTER: Duration = Duration::from_secs(5);
 const PROBES: usize = 12;
 /// A disk counts as slow if this many of the recent probes were slow. A rare slow sync is harmless, because elections are
 /// retried. Frequent slow syncs are not, because an election needs several syncs in a row.
-pub(crate) const FREQUENT: usize = 4;
+pub(crate) const SLOW_PROBES_MIN: usize = 4;
 
 #[derive(Default, Debug)]
 struct State {
@@ -61,7 +61,7 @@ impl DiskTimer {
     pub(super) fn frequent_sync(&self) -> Duration {
         let mut probes = Vec::from(self.state().probes.clone());
         probes.sort_unstable();
-        probes.get(probes.len().saturating_sub(FREQUENT)).copied().unwrap_or_default()
+        probes.get(probes.len().saturating_sub(SLOW_PROBES_MIN)).copied().unwrap_or_default()
     }
 
     pub(super) fn refuses(&self) -> bool {
@@ -73,7 +73,7 @@ impl DiskTimer {
         if state.under_way.first_key_value().is_some_and(|(_, began)| now >= *began + HANGS_AFTER) {
             state.hung_at = Some(now);
         }
-        state.hung_at.is_some_and(|at| now < at + SOUND_AFTER)
+        state.hung_at.is_some_and(|at| now < at + HEALTHY_AFTER)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -12,7 +12,7 @@ use crate::consensus::links::reachability::{CUT_AFTER, Link};
 use crate::consensus::status::Status;
 
 /// How long a voter's links must have worked before leadership returns to that voter automatically.
-const WHOLE_FOR: Duration = Duration::from_secs(60);
+const LINKS_STABLE_FOR: Duration = Duration::from_secs(60);
 
 /// The other voters, compared with the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -32,7 +32,7 @@ impl LinkHistory {
     pub(in crate::consensus) fn note(&mut self, links: &[Link], now: Instant) {
         let lacks = |link: &&Link| link.cut || (link.way.relay().is_some() && link.lasting >= CUT_AFTER);
         self.0.extend(links.iter().filter(lacks).map(|link| ((link.from, link.to), now)));
-        self.0.retain(|_, lacked| now.duration_since(*lacked) < WHOLE_FOR);
+        self.0.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.

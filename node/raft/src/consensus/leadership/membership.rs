@@ -151,7 +151,7 @@ impl Consensus {
     }
 
     /// Sets the preferred and the drained nodes. They only rank the voters that are able to lead.
-    pub fn set_wishes(&self, wishes: LeaderPreference) {
+    pub fn set_leader_preference(&self, wishes: LeaderPreference) {
         *self.0.wishes.write().unwrap_or_else(PoisonError::into_inner) = wishes;
     }
 
@@ -310,7 +310,7 @@ impl Consensus {
         if !member.voter {
             return Ok(());
         }
-        self.check_goes(&status, node)?;
+        self.check_can_demote(&status, node)?;
         self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node])), Retain::Yes, deadline).await
     }
 
@@ -327,7 +327,7 @@ impl Consensus {
         if !member.voter && lag > LAG_MAX {
             return Err(ChangeError::Behind { node: comes, lag });
         }
-        self.check_goes(&status, goes)?;
+        self.check_can_demote(&status, goes)?;
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
         let after = voters.filter(|id| *id != goes).chain([comes]).collect();
         self.change(ChangeMembers::ReplaceAllVoters(after), Retain::Yes, deadline).await
@@ -357,7 +357,7 @@ impl Consensus {
         self.change(ChangeMembers::AddVoterIds(BTreeSet::new()), Retain::Yes, deadline).await.map(|()| true)
     }
 
-    fn check_goes(&self, status: &Status, node: u64) -> Result<(), ChangeError> {
+    fn check_can_demote(&self, status: &Status, node: u64) -> Result<(), ChangeError> {
         if node == self.node() {
             return Err(ChangeError::Leads { node });
         }

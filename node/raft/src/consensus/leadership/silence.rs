@@ -48,12 +48,12 @@ pub(super) struct Patience {
 
 /// Records when this node last heard a leader, and the heartbeat delays on its link to each leader.
 #[derive(Debug)]
-pub(in crate::consensus) struct Silences {
+pub(in crate::consensus) struct HeartbeatDelays {
     timers: Timers,
     heard: Mutex<Heard>,
 }
 
-impl Silences {
+impl HeartbeatDelays {
     pub(in crate::consensus) fn new(timers: Timers) -> Self {
         Self { timers, heard: Mutex::default() }
     }
@@ -99,13 +99,13 @@ mod tests {
     const FIRST: LeaderId = LeaderId { term: 1, node_id: 1 };
 
     struct Follower {
-        silences: Silences,
+        silences: HeartbeatDelays,
         now: Instant,
     }
 
     impl Follower {
         fn new() -> Self {
-            Self { silences: Silences::new(Timers::Wan), now: Instant::now() }
+            Self { silences: HeartbeatDelays::new(Timers::Wan), now: Instant::now() }
         }
 
         /// Hears `count` messages, and returns after how many milliseconds of silence it would suspect their sender.

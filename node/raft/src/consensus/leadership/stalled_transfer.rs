@@ -92,7 +92,7 @@ impl Consensus {
     }
 
     /// Marks this node as stopping, so that it starts no further election. It still votes.
-    pub fn stand_no_more(&self) {
+    pub fn disable_elections_for_shutdown(&self) {
         self.0.transfers.leaving.store(true, Ordering::Relaxed);
         self.set_elections(false);
     }

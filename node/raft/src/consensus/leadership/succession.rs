@@ -322,7 +322,7 @@ impl Consensus {
 
     /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
     /// about to fire. The timers alone cannot keep that order, because each of them ends with the lease.
-    pub(in crate::consensus) fn stands_before(&self, from: u64, offered: Option<LogId>) -> bool {
+    pub(in crate::consensus) fn outranks_off_site_candidate(&self, from: u64, offered: Option<LogId>) -> bool {
         let (own, turn) = (self.candidate(), self.timers().silence_max() + self.timers().heartbeat());
         let is_better = own.keyed && own.may_lead && own.last >= offered && !self.wishes().drained.contains(&own.node);
         is_better

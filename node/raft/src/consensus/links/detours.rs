@@ -19,13 +19,13 @@ const PAUSE_MAX: Duration = Duration::from_secs(16);
 const SUCCESSES_MIN: u32 = 3;
 
 /// Computes this node's [`Map`] of relays and control connections from the link reports.
-pub(in crate::consensus) struct Surveyor {
+pub(in crate::consensus) struct DetourPlanner {
     node: u64,
     /// When another node last failed to call this node directly.
     needed: Option<Instant>,
 }
 
-impl Surveyor {
+impl DetourPlanner {
     pub(in crate::consensus) const fn new(node: u64) -> Self {
         Self { node, needed: None }
     }
@@ -33,7 +33,7 @@ impl Surveyor {
     pub(in crate::consensus) fn map(&mut self, members: &BTreeMap<u64, String>, links: &[Link], now: Instant) -> Map {
         let node = self.node;
         // A suspended node reports nothing, so it may be unable to call this one without saying so.
-        let may_fail = |link: &Link| link.from == node && link.reachable && is_mute(link.to, links);
+        let may_fail = |link: &Link| link.from == node && link.reachable && has_no_link_reports(link.to, links);
         if links.iter().any(|link| (link.to == node && !link.is_direct()) || may_fail(link)) {
             self.needed = Some(now);
         }
@@ -60,7 +60,7 @@ fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMa
     for relay in firsts.into_iter().map(|link| link.to) {
         // A relay that was restored from a snapshot is suspended and reports no links. It must still relay, or no majority could
         // replace it.
-        let reached: Vec<u64> = match is_mute(relay, links) {
+        let reached: Vec<u64> = match has_no_link_reports(relay, links) {
             true => members.keys().copied().filter(|member| *member != relay).collect(),
             false => hops().filter(|link| link.from == relay).map(|link| link.to).collect(),
         };
@@ -71,7 +71,7 @@ fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMa
     relays
 }
 
-fn is_mute(node: u64, links: &[Link]) -> bool {
+fn has_no_link_reports(node: u64, links: &[Link]) -> bool {
     links.iter().all(|link| link.from != node)
 }
 
@@ -134,7 +134,7 @@ mod tests {
 
     #[test]
     fn control_connections_go_only_to_callable_peers_and_only_while_needed() {
-        let (mut surveyor, start) = (Surveyor::new(1), Instant::now());
+        let (mut surveyor, start) = (DetourPlanner::new(1), Instant::now());
         let mut listens_at = |text, seconds| {
             Vec::from_iter(surveyor.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
         };

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use tonic::Code;
 
 use super::addresses::Routes;
-use super::detours::{Surveyor, leave_detours};
+use super::detours::{DetourPlanner, leave_detours};
 use super::hello::{self, HelloPayload};
 use super::reachability::CALL_TIME_MAX;
 use crate::consensus::adapter::convert::{self, Affiliation};
@@ -65,7 +65,7 @@ pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerCh
 }
 
 async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
-    let mut surveyor = Surveyor::new(us.node);
+    let mut surveyor = DetourPlanner::new(us.node);
     let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut under_way = BTreeSet::new();
     let mut routes = Routes::default();
@@ -115,11 +115,11 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
             let Some(at) = routes.at(peer).map(str::to_owned) else { continue };
             // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
             if under_way.insert(peer) {
-                let other = routes.other(peer, links.said_address(peer, now), now);
+                let other = routes.other(peer, links.advertised_address(peer, now), now);
                 calls.spawn(greet(consensus.clone(), us, channels.clone(), (peer, at), other));
             }
         }
-        sleep(if consensus.knows_the_time() { PAUSE } else { PAUSE_AT_FIRST }).await;
+        sleep(if consensus.knows_majority_of_clocks() { PAUSE } else { PAUSE_AT_FIRST }).await;
     }
 }
 
@@ -143,7 +143,7 @@ async fn greet(
     let is_led = || consensus.status().leader.is_some();
     let greeting = consensus.recognition().greet_with(consensus.chains(), peer, is_led()).await;
     let (sent, newest) = (Instant::now(), consensus.levels().newest());
-    let told = || HelloPayload::of(&greeting, convert::wire_links(links.tell_peer(peer, sent)));
+    let told = || HelloPayload::of(&greeting, convert::wire_links(links.reports_for_peer(peer, sent)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
     let apart = channels.apart();
     let elsewhere = async {
@@ -155,7 +155,7 @@ async fn greet(
         let answer = hello::ask_again((peer, &at), us, newest, told(), &channels, deadline).await;
         if let Some(Ok(answer)) = &answer {
             consensus.round_trips().note(peer, sent.elapsed());
-            consensus.round_trips().note_told(peer, answer.round_trip_ms);
+            consensus.round_trips().note_reported(peer, answer.round_trip_ms);
         }
         answer
     };

@@ -56,7 +56,7 @@ impl<M: Method> Call<M> {
 
     /// Returns the call if it is still open. No response is pending, so any event means that the peer stopped or the connection
     /// broke.
-    fn if_fit(mut self) -> Option<Self> {
+    fn if_still_open(mut self) -> Option<Self> {
         self.answers.message().now_or_never().is_none().then_some(self)
     }
 }
@@ -80,7 +80,7 @@ impl<M: Method> OpenCalls<M> {
     /// late response is never mistaken for the response to a later request.
     pub(in crate::consensus) async fn ask(&self, method: M, request: M::Request) -> Result<M::Answer, Status> {
         let free = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop();
-        let mut call = match free.and_then(Call::if_fit) {
+        let mut call = match free.and_then(Call::if_still_open) {
             Some(mut call) => {
                 let request = M::abridge(&mut call.memory, request);
                 call.requests.send(request).await.map_err(|_| ended())?;

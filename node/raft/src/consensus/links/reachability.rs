@@ -33,9 +33,9 @@ pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// With up to this many reports, each Hello carries all of them. With more, an unchanged report is sent to a peer once in this
 /// many Hellos. Two Hellos pass each way per second, so the report is still renewed long before [`REPORT_AGE_MAX`].
-const TURNS: u64 = 8;
+const REPORT_ROTATION_HELLOS: u64 = 8;
 /// A report is included in every Hello for this long after one of its links changes.
-const NEWS_FOR: Duration = Duration::from_secs(3);
+const RECENT_CHANGE_WINDOW: Duration = Duration::from_secs(3);
 
 /// Whether and how one node reaches another, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -212,7 +212,7 @@ impl Reachability {
     }
 
     /// Returns the address that `node` advertises, unless its report has expired.
-    pub(in crate::consensus) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
+    pub(in crate::consensus) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let is_fresh = |report: &&Report| node == self.node || now <= report.made + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
@@ -278,17 +278,19 @@ impl Reachability {
 
     /// Returns the reports for the next Hello to `peer`. Sending all of them each time would make a voter's traffic quadratic in
     /// the members.
-    pub fn tell_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
+    pub fn reports_for_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
         let mut reports = self.fresh_reports(now);
-        if reports.len() as u64 > TURNS {
+        if reports.len() as u64 > REPORT_ROTATION_HELLOS {
             let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
             turns.retain(|peer, _| reports.contains_key(peer));
             // A peer without a report has just appeared and knows nothing yet, so it gets all reports.
             if reports.contains_key(&peer) {
                 let turn = *turns.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
                 reports.retain(|node, report| {
-                    let is_news = report.peers.values().any(|reach| now < reach.since + NEWS_FOR);
-                    *node == self.node || (*node != peer && (is_news || node % TURNS == turn % TURNS))
+                    let is_news = report.peers.values().any(|reach| now < reach.since + RECENT_CHANGE_WINDOW);
+                    *node == self.node
+                        || (*node != peer
+                            && (is_news || node % REPORT_ROTATION_HELLOS == turn % REPORT_ROTATION_HELLOS))
                 });
             }
         }
@@ -463,7 +465,7 @@ mod tests {
                 for callee in nodes.iter().filter(|it| it.node != caller.node && it.node.min(caller.node) <= 3) {
                     let answers = second < cut_at || ![(1, 20), (20, 1)].contains(&(caller.node, callee.node));
                     for (from, to) in [(caller, callee), (callee, caller)].into_iter().filter(|_| answers) {
-                        let told = from.tell_peer(to.node, now);
+                        let told = from.reports_for_peer(to.node, now);
                         largest = largest.max(told.len());
                         to.learn(told, now);
                     }

@@ -168,7 +168,7 @@ impl Cluster {
         let store = rebuild::open(&options, &snapshots).unwrap().store;
         let channels = PeerChannels::new(site.tls.client()).with_routes(site.routes.clone());
         let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), Pace::default());
-        let recognition = Recognition::untold(us(node), wal.clone());
+        let recognition = RollbackDetector::untold(us(node), wal.clone());
         let consensus = Consensus::start(Parts {
             node,
             cluster_name: "clinica".to_owned(),

@@ -85,12 +85,12 @@ async fn unit_withholds_its_vote_from_the_off_site_node_until_its_own_timer_fire
     let cluster = Cluster::start(&MIXED).await;
     cluster.settle_on(1).await;
     let (unit, off_site) = (cluster.nodes[&2].consensus.clone(), cluster.nodes[&3].consensus.clone());
-    eventually("a unit that comes first", || unit.stands_before(3, None)).await;
+    eventually("a unit that comes first", || unit.outranks_off_site_candidate(3, None)).await;
     let longer = types::LogId { leader_id: types::LeaderId { term: u64::MAX, node_id: 1 }, index: u64::MAX };
-    assert!(!unit.stands_before(3, Some(longer)), "it could not win against a longer log");
-    assert!(!unit.stands_before(1, None) && !off_site.stands_before(2, None));
+    assert!(!unit.outranks_off_site_candidate(3, Some(longer)), "it could not win against a longer log");
+    assert!(!unit.outranks_off_site_candidate(1, None) && !off_site.outranks_off_site_candidate(2, None));
     unit.set_elections(false);
-    assert!(!unit.stands_before(3, None), "it will not stand");
+    assert!(!unit.outranks_off_site_candidate(3, None), "it will not stand");
     drop((unit, off_site));
     cluster.stop_all().await;
 }
@@ -173,7 +173,7 @@ async fn stopping_leader_does_not_campaign_after_its_handover_stalls() {
     let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
     cluster.lead_without_elections(1).await;
     let leader = cluster.nodes[&1].consensus.clone();
-    leader.stand_no_more();
+    leader.disable_elections_for_shutdown();
     // The leadership policy does the same once the leadership is open.
     leader.set_elections(true);
     link.cut();

@@ -93,14 +93,14 @@ impl Ahead {
 impl Consensus {
     /// Waits briefly for the clocks of a majority before a leader's first stamp of a term. A node that has just started may lead
     /// before it has heard any other clock, and its own clock may be wrong by years.
-    pub(in crate::consensus) async fn listen_for_clocks(&self) {
+    pub(in crate::consensus) async fn wait_for_peer_clocks(&self) {
         let until = Instant::now() + CLOCKS_TIME_MAX;
         loop {
             let term = self.0.raft.metrics().borrow_watched().current_term;
             if self.0.time.listened_in.load(Ordering::Relaxed) == term {
                 return;
             }
-            if self.knows_the_time() || Instant::now() >= until {
+            if self.knows_majority_of_clocks() || Instant::now() >= until {
                 self.0.time.listened_in.store(term, Ordering::Relaxed);
                 return;
             }
@@ -109,7 +109,7 @@ impl Consensus {
     }
 
     /// Whether a majority of the voters' clocks is known here, this one included.
-    pub(in crate::consensus) fn knows_the_time(&self) -> bool {
+    pub(in crate::consensus) fn knows_majority_of_clocks(&self) -> bool {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
@@ -151,7 +151,7 @@ impl Consensus {
     }
 
     fn is_agreed(&self, verdict: &Verdict) -> bool {
-        !matches!(verdict, Verdict::Disputed { .. }) && self.knows_the_time()
+        !matches!(verdict, Verdict::Disputed { .. }) && self.knows_majority_of_clocks()
     }
 
     /// Sets the time floor, which holds the last time that a majority agreed on. Only the first call has an effect.

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 /// The steady time moves towards the wall clocks by 1 ms in this many. That is twice the fastest correction of time services (500
 /// ppm), and lets wrong clocks move the steady time by only 4 s an hour.
-const FOLLOWS_ONE_IN: i64 = 1_000;
+const SLEW_RATE_DIVISOR: i64 = 1_000;
 /// How old a mark must be before a new one replaces it, so that parts of a millisecond do not get lost.
 const MARK_MS_MIN: i64 = 10_000;
 
@@ -36,7 +36,7 @@ impl Mark {
     fn read(self, now: Instant, clock_ms: i64) -> i64 {
         let gone = self.age_ms(now);
         let on = self.ms.saturating_add(gone);
-        let step = gone / FOLLOWS_ONE_IN;
+        let step = gone / SLEW_RATE_DIVISOR;
         on.saturating_add(clock_ms.saturating_sub(on).clamp(-step, step))
     }
 }

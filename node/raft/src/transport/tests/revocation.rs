@@ -164,7 +164,7 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
         assert!(status.borrow().list_failure.is_some() && status.borrow().failure.is_none());
         assert_eq!(reloader.revocations().current().len(), 1, "{why}");
         fs::write(&file, &current).unwrap();
-        assert_eq!(reloader.reload().unwrap(), Reloaded::Unchanged);
+        assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Unchanged);
         assert!(status.borrow().list_failure.is_none());
     }
     fs::remove_file(&file).unwrap();
@@ -174,7 +174,7 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
 
     // A list past its next update stays in force, is not reported, and does not prevent a start.
     clock.set((reloader.revocations().current().next_update() + 1) * 1000);
-    assert_eq!(reloader.reload().unwrap(), Reloaded::Unchanged);
+    assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Unchanged);
     assert_eq!(reloader.revocations().current().len(), 1);
     let anew = TlsReloader::start(paths.clone(), TlsVersions::Only13, shared.clone()).unwrap();
     assert_eq!(anew.revocations().current().len(), 1);

@@ -2,7 +2,7 @@
 
 use crate::admin::convert::{NewToken, join_token};
 use crate::api::convert::status;
-use crate::members::{Forecast, Haste, Members, Order, Pending, Refusal, Wait, peer_address};
+use crate::members::{Forecast, Members, Order, Pending, Refusal, RemovalUrgency, Wait, peer_address};
 use plantao_domain::layout::{self, MemberChange, Standing};
 use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, View, rows};
@@ -64,9 +64,9 @@ pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
         return Err(Error::Invalid { field: "changes", why: Phrase("request-missing") });
     }
     let haste = match (of.accept_loss, of.at_once) {
-        (true, _) => Haste::AcceptingLoss,
-        (false, true) => Haste::AtOnce,
-        (false, false) => Haste::AfterCopying,
+        (true, _) => RemovalUrgency::AcceptingLoss,
+        (false, true) => RemovalUrgency::AtOnce,
+        (false, false) => RemovalUrgency::AfterCopying,
     };
     let changes = of.changes.iter().map(change).collect::<Result<_, _>>()?;
     Ok(Order {

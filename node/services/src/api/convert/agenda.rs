@@ -135,14 +135,14 @@ pub(crate) fn appointment(
     }
 }
 
-pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOf> {
+pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOwner> {
     use v1::list_appointments_request::Of;
     match of {
         None => invalid("of", Phrase("service-missing-say-whose-agenda")),
-        Some(Of::UnitId(id)) => Ok(AgendaOf::Unit(unit_id("unit_id", id)?)),
-        Some(Of::PractitionerId(id)) => Ok(AgendaOf::Practitioner(practitioner_id("practitioner_id", id)?)),
-        Some(Of::RoomId(id)) => Ok(AgendaOf::Room(room_id("room_id", id)?)),
-        Some(Of::PatientId(id)) => Ok(AgendaOf::Patient(patient_id("patient_id", id)?)),
+        Some(Of::UnitId(id)) => Ok(AgendaOwner::Unit(unit_id("unit_id", id)?)),
+        Some(Of::PractitionerId(id)) => Ok(AgendaOwner::Practitioner(practitioner_id("practitioner_id", id)?)),
+        Some(Of::RoomId(id)) => Ok(AgendaOwner::Room(room_id("room_id", id)?)),
+        Some(Of::PatientId(id)) => Ok(AgendaOwner::Patient(patient_id("patient_id", id)?)),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::door::{Admission, Door, Lack, Readiness};
 use plantao_domain::command::Tag;
 use plantao_domain::door::devices::{ExcuseDevice, NoteDevice, Reach};
-use plantao_domain::door::{Browser, BrowserStanding, JudgeBrowsers};
+use plantao_domain::door::{Browser, BrowserStatus, JudgeBrowsers};
 use plantao_domain::{ActorId, ClusterTime, Command, NodeId, digest, layout, rows};
 use plantao_message::Phrase;
 use plantao_node_data::requests::{Draft, Error};
@@ -72,14 +72,14 @@ pub(super) fn admission(door: &Door, admission: Admission) -> Result<v1::AdmitBr
 
 pub(super) fn list(door: &Door) -> Result<v1::ListBrowsersResponse, Error> {
     let unit = |unit: Readiness| v1::StaffedUnit { node_name: unit.name, lack: case(unit.lack) };
-    let browser = |(browser, standing): (Browser, BrowserStanding)| {
+    let browser = |(browser, standing): (Browser, BrowserStatus)| {
         Ok(v1::Browser {
             id: browser.id.0.to_vec().into(),
             node_name: node_name(door, browser.node)?,
             kind: browser.kind,
             signed_in_ms: browser.signed_in_at.millis(),
             used_door_ms: browser.used_door_at.map_or(0, ClusterTime::millis),
-            suspended: standing == BrowserStanding::Suspended,
+            suspended: standing == BrowserStatus::Suspended,
         })
     };
     let units = door.readiness()?;

@@ -142,7 +142,7 @@ fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
 pub(super) type Counts = Arc<Mutex<BTreeMap<u32, (Scope, u64, Affected)>>>;
 
 /// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
-fn count_again(desk: &Desk, number: u32, scope: Scope) -> Checked<Affected> {
+fn recount_incident(desk: &Desk, number: u32, scope: Scope) -> Checked<Affected> {
     let (view, counts) = (desk.requests().view(), || desk.counts.lock().unwrap_or_else(PoisonError::into_inner));
     let (head, known) = (rows::trail_head(view)?.sequence, counts().get(&number).cloned());
     let counted = match known {
@@ -178,7 +178,7 @@ pub(super) async fn file(
     let (is_open, mut gaps) = (row.decided(Decision::Closed).is_none(), Vec::new());
     if let Some((scope @ Scope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
         let (number, scope) = (request.number, scope.clone());
-        *counted = desk.scan(move |desk| count_again(desk, number, scope)).await?;
+        *counted = desk.scan(move |desk| recount_incident(desk, number, scope)).await?;
         gaps = desk.requests().gaps_of_network(None)?;
     }
     let entries = rules::entries(desk.requests().view(), row.number)?;

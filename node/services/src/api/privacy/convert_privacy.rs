@@ -3,7 +3,7 @@
 use super::convert_keys::{keys, node_name};
 use crate::api::check::line;
 use crate::api::convert::{Checked, as_of, copy_id, invalid, next, optional, page, patient_id, wire};
-use crate::privacy::{Place, PlaceState, Report, is_list_unchecked, list_reach};
+use crate::privacy::{Place, PlaceState, Report, erasure_list_complete_until, is_list_unchecked};
 use bytes::Bytes;
 use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;
@@ -136,7 +136,7 @@ pub(super) async fn erasure_list(requests: &Requests, (actor, reading): Asked) -
     if is_list_unchecked(view)? {
         return invalid("list", Phrase("service-after-restore"));
     }
-    let list = requests.sign_erasure_list(list_reach(view, requests.consensus().progress().time)?)?;
+    let list = requests.sign_erasure_list(erasure_list_complete_until(view, requests.consensus().progress().time)?)?;
     Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })
 }
 

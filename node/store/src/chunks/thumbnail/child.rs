@@ -38,7 +38,7 @@ pub struct Thumbnailer {
 pub struct Turn(OwnedSemaphorePermit);
 
 /// A running child process. Dropping this kills it.
-pub struct Making {
+pub struct ThumbnailProcess {
     child: Child,
     _turn: OwnedSemaphorePermit,
 }
@@ -76,18 +76,18 @@ impl Thumbnailer {
 
 impl Turn {
     /// Starts the child process.
-    pub fn start(self) -> Result<Making, ThumbnailError> {
+    pub fn start(self) -> Result<ThumbnailProcess, ThumbnailError> {
         // Run this same executable, even if a package upgrade has replaced its file.
         let mut command = Command::new("/proc/self/exe");
         command.arg0("plantaod").arg("thumbnail").kill_on_drop(true);
         // By default the allocator maps a gigabyte at start, before the child can set its memory limit.
         command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        Ok(Making { child: command.spawn().map_err(stopped)?, _turn: self.0 })
+        Ok(ThumbnailProcess { child: command.spawn().map_err(stopped)?, _turn: self.0 })
     }
 }
 
-impl Making {
+impl ThumbnailProcess {
     /// Passes on the next bytes of the image.
     pub async fn feed(&mut self, piece: &[u8]) -> Result<(), ThumbnailError> {
         self.child.stdin.as_mut().ok_or(ThumbnailError::Stopped)?.write_all(piece).await.map_err(stopped)
@@ -134,7 +134,7 @@ fn limit_this_process() -> io::Result<()> {
     for (resource, most) in limits {
         setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) })?;
     }
-    crate::crypto::process::close_to_others().map_err(io::Error::other)
+    crate::crypto::process::protect_process_memory().map_err(io::Error::other)
 }
 
 /// Returns the memory that already counts against the process's data limit.

@@ -27,7 +27,7 @@ impl EngineError {
 }
 
 /// The size of the write buffer: the changes of about 250 records. Readers wait some milliseconds while it is flushed.
-const WAITING_BYTES: usize = 256 * 1024;
+const WRITE_BUFFER_BYTES: usize = 256 * 1024;
 
 /// Puts (`Some`) and deletes (`None`), each key at most once.
 pub type RawBatch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
@@ -48,7 +48,7 @@ pub trait RawView: Send + Sync {
 pub trait Engine: RawView {
     /// The size at which the write buffer is flushed to this engine.
     fn waiting_bytes(&self) -> usize {
-        WAITING_BYTES
+        WRITE_BUFFER_BYTES
     }
 
     /// Writes the batch atomically, also across a crash. Never called concurrently with itself, `get` or `range`.

@@ -17,7 +17,7 @@ use plantao_domain::view::{Order, Row};
 use std::collections::{BTreeMap, HashSet};
 
 /// The size limit of one view's undo buffer, including keys and marks.
-pub(super) const KEPT_BYTES_MAX: usize = 32 * 1024 * 1024;
+pub(super) const UNDO_BUFFER_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Rows read in one step. An apply may have to wait for one step.
 const STEP_ROWS: usize = 128;
 const STEP_BYTES: usize = 128 * 1024;
@@ -127,7 +127,7 @@ impl UndoBuffer {
                 let read_bytes: usize = read.iter().map(|(key, value)| bytes(key, value)).sum();
                 let is_cut = read.len() == STEP_ROWS || read_bytes >= STEP_BYTES;
                 let last = read.last().map(|(key, _)| key.clone()).filter(|_| is_cut).unwrap_or(end);
-                let rows = self.lay_over(read, last);
+                let rows = self.undo_changes(read, last);
                 if !rows.is_empty() {
                     return Ok(rows);
                 }
@@ -137,7 +137,7 @@ impl UndoBuffer {
     }
 
     /// Undoes later changes in `read`, which holds all remaining rows up to `last`, and advances the view to `last`.
-    fn lay_over(&mut self, mut read: Vec<Row>, last: Vec<u8>) -> Vec<Row> {
+    fn undo_changes(&mut self, mut read: Vec<Row>, last: Vec<u8>) -> Vec<Row> {
         if !self.new.is_empty() {
             let marks = self.new.len();
             read.retain(|(key, _)| !self.new.remove(&mark(key)));

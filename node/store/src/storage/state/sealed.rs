@@ -20,7 +20,7 @@ use super::cache::RowCache;
 use super::engine::guarded;
 use super::fill::{self, Cell, OpenEngine};
 use super::history::{HistoryCheck, is_history};
-use super::past::{KEPT_BYTES_MAX, UndoBuffer};
+use super::past::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
 use super::rows;
 use super::waiting::WriteBuffer;
 use super::windows::WindowCache;
@@ -35,7 +35,7 @@ use crate::storage::threads::Threads;
 use parking_lot::{RwLock, RwLockReadGuard};
 use plantao_domain::View;
 use plantao_domain::planted::{Bug, planted};
-use plantao_domain::rows::{is_put_once, owner_key};
+use plantao_domain::rows::{is_never_overwritten, owner_key};
 use plantao_domain::view::Row;
 use plantao_node_base::work::may_block;
 use std::collections::{BTreeSet, VecDeque};
@@ -48,7 +48,7 @@ use std::time::Duration;
 pub(crate) const DISTRUST: &str = "DISTRUST";
 /// A reader waits this long for `live` on its own thread. `may_block` would start a thread for each waiting request, and each
 /// thread keeps a heap of its own.
-const WRITE_TIME_USUAL: Duration = Duration::from_millis(20);
+const READ_LOCK_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// Decides whether the store is usable. Frozen views share it, so a fault stops them too.
 pub(crate) struct Poison {
@@ -177,7 +177,7 @@ impl SealedState {
     }
 
     fn read_live(&self) -> RwLockReadGuard<'_, Live> {
-        let patience = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { WRITE_TIME_USUAL };
+        let patience = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { READ_LOCK_TIMEOUT };
         self.live.try_read_for(patience).unwrap_or_else(|| {
             self.is_write_slow.store(true, Ordering::Relaxed);
             let live = may_block(|| self.live.read());
@@ -219,7 +219,7 @@ impl SealedState {
         };
         let mut changes = Vec::with_capacity(batch.changes.len());
         for (key, value) in batch.changes {
-            let old = if value.is_some() && is_put_once(&key) { None } else { self.before(live, &key)? };
+            let old = if value.is_some() && is_never_overwritten(&key) { None } else { self.before(live, &key)? };
             if old == value {
                 continue;
             }
@@ -411,7 +411,7 @@ impl StateStore for SealedState {
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
         let (cell, meta) = self.live();
-        let past = self.poison.note(UndoBuffer::begin(cell.engine(), &*self.seal, KEPT_BYTES_MAX))?;
+        let past = self.poison.note(UndoBuffer::begin(cell.engine(), &*self.seal, UNDO_BUFFER_BYTES_MAX))?;
         let past = Arc::new(Mutex::new(past));
         self.live.write().views.push(Arc::downgrade(&past));
         let (live, seal, poison) = (Arc::clone(&self.live), Arc::clone(&self.seal), Arc::clone(&self.poison));

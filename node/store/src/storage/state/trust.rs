@@ -83,7 +83,7 @@ impl Trust {
     }
 
     /// Resets the progress, because all rows are read a second time.
-    pub(crate) fn note_second_reading(&self) {
+    pub(crate) fn reset_progress(&self) {
         self.0.read.store(0, Ordering::Relaxed);
     }
 

@@ -19,7 +19,7 @@ use std::thread;
 /// The maximum number of threads that read rows.
 const SCANNERS_MAX: usize = 4;
 /// Each thread reports its progress after this many rows.
-const SAID_ROWS: u64 = 1024;
+const PROGRESS_REPORT_ROWS: u64 = 1024;
 
 /// The result of a scan of all rows.
 #[derive(Clone, Copy)]
@@ -37,7 +37,7 @@ pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, meta: &StateMeta, tr
         if found.checksum == written && found.rows == meta.rows {
             return Ok(Scan { content: meta.content, ..found });
         }
-        trust.note_second_reading();
+        trust.reset_progress();
     }
     scanner(Depth::Values).scan()
 }
@@ -54,7 +54,7 @@ pub(crate) fn scan_without_history(
     if found.checksum == written.without_history() {
         return Ok(Some(written));
     }
-    trust.note_second_reading();
+    trust.reset_progress();
     Ok(None)
 }
 
@@ -114,8 +114,8 @@ impl Scanner<'_> {
                 let follows = key > last.as_slice() && key.first() == Some(&kind);
                 result = if follows { self.take(key, stored, found) } else { Err(Error::Damaged { prefix: kind }) };
                 key.clone_into(&mut last);
-                if found.rows - said == SAID_ROWS {
-                    self.trust.note_read(SAID_ROWS);
+                if found.rows - said == PROGRESS_REPORT_ROWS {
+                    self.trust.note_read(PROGRESS_REPORT_ROWS);
                     said = found.rows;
                 }
                 result.is_ok()

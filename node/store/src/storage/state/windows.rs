@@ -181,7 +181,7 @@ fn after(window: &[u8]) -> Option<Vec<u8>> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_domain::rows::{AgendaOf, LengthClass, Occupancy, agenda_key, agenda_range};
+    use plantao_domain::rows::{AgendaOwner, LengthClass, Occupancy, agenda_key, agenda_range};
     use plantao_domain::view::{Changes, MemView};
     use plantao_domain::{AppointmentId, ClusterTime, Interval, RoomId, View};
     use proptest::prelude::*;
@@ -190,8 +190,8 @@ mod tests {
 
     const MINUTE_MS: i64 = 60_000;
 
-    fn room(n: u8) -> AgendaOf {
-        AgendaOf::Room(RoomId::from_bytes([n; 16]))
+    fn room(n: u8) -> AgendaOwner {
+        AgendaOwner::Room(RoomId::from_bytes([n; 16]))
     }
 
     fn interval(start_min: i64, length_min: i64) -> Interval {
@@ -199,7 +199,7 @@ mod tests {
         Interval { start: at(start_min), end: at(start_min + length_min) }
     }
 
-    fn booked(of: AgendaOf, start_min: i64, length_min: i64, id: u8) -> Vec<u8> {
+    fn booked(of: AgendaOwner, start_min: i64, length_min: i64, id: u8) -> Vec<u8> {
         agenda_key(of, Occupancy::Held, interval(start_min, length_min), AppointmentId::from_bytes([id; 16]))
     }
 
@@ -264,7 +264,7 @@ mod tests {
         for n in 0..100_000_u32 {
             let id: [u8; 16] = [&[0; 12], &n.to_be_bytes()[..]].concat().try_into().unwrap();
             let near = agenda_range(
-                AgendaOf::Room(RoomId::from_bytes(id)),
+                AgendaOwner::Room(RoomId::from_bytes(id)),
                 Occupancy::Held,
                 LengthClass::Hour,
                 interval(600, 15),

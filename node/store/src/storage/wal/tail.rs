@@ -19,11 +19,11 @@ const READS_MAX: u32 = 3;
 
 /// Rewrites the log from the record of `synced`, the last entry that is certainly on disk. Rewrites everything if the log no
 /// longer has that entry. The caller has already verified every record.
-pub(super) fn write_again(directory: &Path, synced: Option<EntryId>, seal: &dyn PayloadSeal) -> Result<(), FsError> {
+pub(super) fn rewrite_tail(directory: &Path, synced: Option<EntryId>, seal: &dyn PayloadSeal) -> Result<(), FsError> {
     let failed = |source| FsError::Io { operation: "list", path: directory.to_owned(), source };
     let mut ends = Vec::new();
     for path in files(directory).map_err(failed)? {
-        let at = begin_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, seal);
+        let at = record_offset_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, seal);
         ends.push((path, at.unwrap_or_default()));
         if at.is_some() {
             break;
@@ -34,7 +34,7 @@ pub(super) fn write_again(directory: &Path, synced: Option<EntryId>, seal: &dyn 
 }
 
 /// Returns the offset of the record that holds `entry`, if the file has it.
-fn begin_of(entry: Option<EntryId>, bytes: &[u8], seal: &dyn PayloadSeal) -> Option<usize> {
+fn record_offset_of(entry: Option<EntryId>, bytes: &[u8], seal: &dyn PayloadSeal) -> Option<usize> {
     let has_entry = |first: EntryId, end| {
         entry.is_some_and(|id| id == EntryId { index: id.index, ..first } && (first.index..end).contains(&id.index))
     };

@@ -34,18 +34,18 @@ use crate::storage::watermark::{Mark, Watermark};
 /// How many queued jobs share one sync at most. Their bytes are bounded by the queue's permits.
 const JOBS_PER_SYNC_MAX: usize = 4096;
 /// The caller's thread encrypts and writes an append of up to this size itself, which takes some microseconds.
-const AT_ONCE_BYTES_MAX: usize = 16 * 1024;
+const INLINE_APPEND_BYTES_MAX: usize = 16 * 1024;
 /// An upper bound on a record's overhead for one entry: ids, checksums and encryption.
 const RECORD_BYTES: usize = 192;
 
 thread_local! {
     /// True while callbacks run. A callback may drop the log's last handle, and the log's threads must not join each other.
-    static CALLS_BACK: Cell<bool> = const { Cell::new(false) };
+    static IN_CALLBACK: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Whether this thread is in a callback of the log.
 pub(super) fn calls_back() -> bool {
-    CALLS_BACK.get()
+    IN_CALLBACK.get()
 }
 
 /// The state that the callers' threads, the writer and the engine's thread share.
@@ -100,7 +100,7 @@ impl Shared {
             _ => return queue.send(job),
         };
         let bytes = entries.iter().map(|entry| entry.payload.len() + RECORD_BYTES).sum();
-        let mut engine = if bytes <= AT_ONCE_BYTES_MAX { self.engine.try_write().ok() } else { None };
+        let mut engine = if bytes <= INLINE_APPEND_BYTES_MAX { self.engine.try_write().ok() } else { None };
         let Some(engine) = engine.as_mut().and_then(|engine| engine.as_mut()).filter(|it| it.has_room(bytes)) else {
             return queue.send(job);
         };
@@ -149,11 +149,11 @@ impl Shared {
             self.fail(error);
         }
         self.unfinished.fetch_sub(group.jobs, Ordering::Relaxed);
-        let before = CALLS_BACK.replace(true);
+        let before = IN_CALLBACK.replace(true);
         for (done, _permit) in group.waiting {
             done.call(outcome.clone());
         }
-        CALLS_BACK.set(before);
+        IN_CALLBACK.set(before);
         outcome
     }
 

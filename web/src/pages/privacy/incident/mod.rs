@@ -10,7 +10,7 @@ use super::{page, problem, spreadsheet};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use askama::Template;
 use data_encoding::BASE64;
@@ -28,7 +28,7 @@ const LOOK_BACK_MS: i64 = 24 * 60 * 60 * 1_000;
 #[derive(Template)]
 #[template(path = "privacy/incident.html")]
 struct File<'a> {
-    visit: &'a Visit,
+    visit: &'a StaffRequest,
     fields: &'a Fields,
     incident: v1::Incident,
     answer: v1::GetIncidentResponse,
@@ -51,7 +51,7 @@ pub(super) fn href(number: u32) -> String {
     format!("{PATH}?id={number}")
 }
 
-pub(super) async fn show(mut visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     check_role(&visit)?;
     let request = v1::GetIncidentRequest { read: freshest(&visit), number: visit.call.fields.parsed("id")? };
     let mut answer = visit.cluster.patiently().get_incident(request).await.map_err(problem)?;
@@ -75,7 +75,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     page(&visit, incidents::PATH, &file)
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(visit: StaffRequest) -> Answer {
     match change_as_officer(&visit, write::add_entry(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
@@ -83,7 +83,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
 }
 
 /// Downloads the contacts of the affected patients.
-pub(super) async fn affected(visit: Visit) -> Answer {
+pub(super) async fn affected(visit: StaffRequest) -> Answer {
     let download = async {
         if !lists_patients(&visit) {
             return Err(Problem::denied());
@@ -99,12 +99,12 @@ pub(super) async fn affected(visit: Visit) -> Answer {
     }
 }
 
-fn lists_patients(visit: &Visit) -> bool {
+fn lists_patients(visit: &StaffRequest) -> bool {
     visit.has_role(Kind::Dpo) && visit.person.unit_ids.is_empty()
 }
 
 /// Prefills the forms with the incident's current scope, or else with the alert's.
-async fn suggest(visit: &mut Visit, incident: &v1::Incident) -> Result<(), Problem> {
+async fn suggest(visit: &mut StaffRequest, incident: &v1::Incident) -> Result<(), Problem> {
     let now = when::now_ms();
     let scope = incident.scope.clone().unwrap_or_default();
     let (actor_ids, from_ms, last_ms) = if scope.actor_ids.is_empty() {

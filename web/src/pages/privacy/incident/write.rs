@@ -3,7 +3,7 @@
 use super::href;
 use crate::pages::privacy::{check_tick, problem, typed_moment, typed_past, typed_text};
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::StaffRequest;
 use crate::when;
 use plantao_client::Id;
 use plantao_proto::public::v1::incident_entry::Step;
@@ -14,7 +14,7 @@ const ACTORS_MAX: usize = 20;
 /// An end time that a person types includes its whole minute.
 const MINUTE_MS: i64 = 60_000;
 
-pub(super) async fn add_entry(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn add_entry(visit: &StaffRequest) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let text = |caption, length_min| typed_text(fields.get("texto"), caption, length_min..=TEXT_MAX);
     // The forms of one page share the field `novo`, so each makes an id of its own from it.
@@ -45,7 +45,7 @@ pub(super) async fn add_entry(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("{}&salvo=1", href(number)))
 }
 
-fn of_actors(visit: &Visit) -> Result<v1::IncidentScope, Problem> {
+fn of_actors(visit: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
     let ids: Result<Vec<_>, _> = visit.call.fields.all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
     let actor_ids = ids.map_err(|_| Problem::field("quem"))?;
     if !(1..=ACTORS_MAX).contains(&actor_ids.len()) {
@@ -58,7 +58,7 @@ fn of_actors(visit: &Visit) -> Result<v1::IncidentScope, Problem> {
     Ok(v1::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() })
 }
 
-fn of_lost_place(visit: &Visit) -> Result<v1::IncidentScope, Problem> {
+fn of_lost_place(visit: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
     let fields = &visit.call.fields;
     let lost_place = typed_text(fields.get("lugar"), "O que foi perdido", 1..=100)?;
     let keys_lost = match fields.get("chaves") {
@@ -70,6 +70,6 @@ fn of_lost_place(visit: &Visit) -> Result<v1::IncidentScope, Problem> {
 }
 
 /// Returns the scope's end, never in the future. A future end would later list more patients than the file has counted.
-fn end(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
+fn end(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
     Ok((typed_moment(visit, name)? + MINUTE_MS).min(when::now_ms()))
 }

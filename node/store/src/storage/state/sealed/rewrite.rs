@@ -36,7 +36,7 @@ impl SealedState {
         let cell = {
             let frozen = self.freeze()?;
             let (meta, mut scan) = (frozen.meta().clone(), ThrottledScan::new(frozen, plantao_node_base::work::rest));
-            let mut source = WhileWanted { rows: FrozenRows::new(&mut scan, PART_BYTES), is_wanted };
+            let mut source = CancellableRows { rows: FrozenRows::new(&mut scan, PART_BYTES), is_wanted };
             fill::fill(&self.open, self.kind, dir, &*self.seal, &meta, &mut source, Threads::One)?
         };
         // After an error here, the next rewrite or the next start removes the new directory.
@@ -88,12 +88,12 @@ impl SealedState {
     }
 }
 
-struct WhileWanted<'a> {
+struct CancellableRows<'a> {
     rows: FrozenRows<'a>,
     is_wanted: &'a dyn Fn() -> bool,
 }
 
-impl RowSource for WhileWanted<'_> {
+impl RowSource for CancellableRows<'_> {
     fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
         if (self.is_wanted)() { self.rows.next_rows() } else { Err(Error::FreezeOverflow) }
     }

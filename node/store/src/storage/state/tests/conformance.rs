@@ -259,7 +259,7 @@ fn put_once_rows_are_counted_without_a_lookup() {
         let (store, _) = place.open();
         let mut model = MemView::default();
         let key = |number: u64| [&[0x61_u8], number.to_be_bytes().as_slice()].concat();
-        assert!(is_put_once(&key(1)));
+        assert!(is_never_overwritten(&key(1)));
         for at in 1..=50_u64 {
             let mut changes = Changes::from([(key(at), Some(at.to_be_bytes().to_vec()))]);
             if at > 10 {

@@ -14,7 +14,7 @@ use super::fill::OpenEngine;
 use super::testing::{ENGINES, Place, TestSeal, batch};
 use super::{Batch, EngineKind, StateMeta, StateStore, digest};
 use crate::storage::rebuild::{self, OpenError, Start};
-use plantao_domain::rows::is_put_once;
+use plantao_domain::rows::is_never_overwritten;
 use plantao_domain::{Changes, ClusterId, MemView, NodeId};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -55,7 +55,7 @@ impl Random {
                 let mut key = vec![0x10 + (number % 0xE0) as u8];
                 key.extend_from_slice(&(number as u32).to_be_bytes()[..1 + number % 4]);
                 key.extend_from_slice(&(number as u32).to_be_bytes());
-                if is_put_once(&key) {
+                if is_never_overwritten(&key) {
                     key[0] = 0x10;
                 }
                 let value = (self.below(4) > 0).then(|| self.value());

@@ -62,11 +62,11 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
         let mut flipped = whole.clone();
         flipped[position] ^= 4;
         fs::write(&path, &flipped).unwrap();
-        let refused = tail::write_again(&data.log(), None, seal().as_ref()).unwrap_err();
+        let refused = tail::rewrite_tail(&data.log(), None, seal().as_ref()).unwrap_err();
         assert!(matches!(refused, FsError::Io { operation: "read", .. }), "{refused}");
     }
     fs::write(&path, &whole).unwrap();
-    tail::write_again(&data.log(), Some(entry(2, 40).id), seal().as_ref()).unwrap();
+    tail::rewrite_tail(&data.log(), Some(entry(2, 40).id), seal().as_ref()).unwrap();
     assert!(fs::read(&path).unwrap() == whole);
 }
 
