@@ -37,6 +37,9 @@ async fn no_login_outlives_the_right_that_made_it() {
     }
     clinic.world.network.digests_agree().await;
     clinic.output(0, "plantao backup attach disco --node centro");
+    let staff_wait =
+        async || page.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission;
+    assert!(!staff_wait().await);
 
     // The backup does not know that Paulo leaves.
     clinic.output(0, &format!("{person} end paulo --yes"));
@@ -45,13 +48,14 @@ async fn no_login_outlives_the_right_that_made_it() {
     clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
     clinic.world.network.run_node("centro").await;
     assert!(is_listed(&clinic, "readmission"));
-    assert!(page.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission);
+    assert!(staff_wait().await);
     assert_eq!(code(sign_in(page, "julia").await), NEEDS_MANAGER);
     clinic.says(6, &format!("{person} confirm paulo"), "PLT-1813");
     clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     people.readmit(|one| one.login != "paulo").await;
     sign_in(page, "julia").await.unwrap();
     assert_eq!(code(sign_in(page, "paulo").await), NEEDS_MANAGER);
+    assert!(staff_wait().await, "one unconfirmed person is enough");
 
     // The only manager loses her phone. The invitation that she had made is void, and her new login waits for the recovery key.
     let unused = invite(&people.manager().await, &clinic, "lucia").await;

@@ -84,9 +84,8 @@ impl FjallEngine {
         if database.keyspace_exists(EARLIER) {
             return Err(EngineError::EarlierLayout);
         }
-        let strategy = Arc::new(
-            Leveled::default().with_table_target_size(TABLE_BYTES).with_l0_threshold(LEVEL0_TABLES_MAX),
-        );
+        let strategy =
+            Arc::new(Leveled::default().with_table_target_size(TABLE_BYTES).with_l0_threshold(LEVEL0_TABLES_MAX));
         let options =
             || KeyspaceCreateOptions::default().max_memtable_size(memtable_bytes).compaction_strategy(strategy.clone());
         let tree = |from: &u8| Ok((*from, database.keyspace(&format!("rows-{from:02x}"), options)?));
