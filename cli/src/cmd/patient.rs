@@ -355,7 +355,12 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
             // A provisional version has no row after its delivery, so read the current one. The write is refused if the two
             // differ.
             let version = if is_provisional(args.seen_version) { 0 } else { args.seen_version };
-            args.who.over(cluster.patient(patient, version).await?.1.demographics.unwrap_or_default())?
+            let (_, seen) = match cluster.patient(patient, version).await {
+                // If only the version is unknown, the write's refusal names the current one.
+                Err(plantao_client::Error::NotFound(_)) => cluster.patient(patient, 0).await?,
+                seen => seen?,
+            };
+            args.who.over(seen.demographics.unwrap_or_default())?
         }
         _ => args.who.read()?,
     };

@@ -12,6 +12,7 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     run(
         "patient register --id maria --unit centro --name 'Maria Aparecida da Silva' --birth-date 01/01/1980 --cpf 529.982.247-25",
     );
+    site.until(OFFICE, &format!("{tool} patient amend maria --seen-version 9 --phone '11 98888-7777'"), 6, "PLT-1203");
     run("patient amend maria --seen-version 1 --phone '11 98888-7777'");
     for text in
         ["maria silva", "7777", "+55 11 98888-7777", "0 21 11 98888-7777", "(0xx11) 98888-7777", "529.982.247-25"]

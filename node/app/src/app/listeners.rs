@@ -8,7 +8,7 @@ use plantao_message::code;
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc::Router;
 use std::convert::Infallible;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -172,5 +172,5 @@ impl Service<Request<Body>> for SwappableService {
 /// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
 /// node.
 pub(super) fn not_yet(text: String) -> Status {
-    error_status(Code::Unavailable, text, code::MEMBER_VERIFIES, "wait a moment, or ask another node", true)
+    coded_status(Code::Unavailable, text, code::MEMBER_VERIFIES, true)
 }

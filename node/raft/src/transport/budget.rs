@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
 use plantao_message::code;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -191,8 +191,12 @@ impl HttpBody for Metered {
 
 /// Builds the refusal. A service may already have acted on the request's `earlier` messages.
 fn exhausted(earlier: usize) -> Status {
-    let text = "too many unfinished requests are open at this node".to_owned();
-    error_status(Code::ResourceExhausted, text, code::BUSY, "wait a moment, and send fewer at once", earlier == 0)
+    coded_status(
+        Code::ResourceExhausted,
+        "too many unfinished requests are open at this node",
+        code::BUSY,
+        earlier == 0,
+    )
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ use plantao_client_core::identity::{Identity, Kind};
 use plantao_client_core::transport::unix_seconds;
 use plantao_message::{Phrase, code, text};
 use plantao_node_base::clock::SharedClock;
-use plantao_proto::refusal::error_status;
 use plantao_proto::refusal::worded_status;
+use plantao_proto::refusal::{coded_status, error_status};
 use std::fmt;
 use std::task::{Context, Poll};
 use tonic::Code;
@@ -83,14 +83,8 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
 
 /// Builds the refusal for a certificate without a lease. It is not final, because another node may already have the lease's row.
 fn without_lease(peer: &PeerIdentity) -> Status {
-    let help = text!("raft-operator-admits-again", serial = peer.leaf.serial).to_string();
-    error_status(
-        Code::FailedPrecondition,
-        Phrase("raft-certificate-never-admitted").to_string(),
-        code::NOT_ADMITTED,
-        &help,
-        true,
-    )
+    let help = text!("raft-operator-admits-again", serial = peer.leaf.serial);
+    error_status(Code::FailedPrecondition, Phrase("raft-certificate-never-admitted"), code::NOT_ADMITTED, help, true)
 }
 
 fn no_identity() -> Status {
@@ -146,13 +140,7 @@ impl PlaneLayer {
         let peer = peer.ok_or_else(no_identity)?;
         self.check_certificate(peer)?;
         if !self.plane.admits(&peer.identity) {
-            return Err(error_status(
-                Code::PermissionDenied,
-                self.plane.refusal().to_owned(),
-                code::DENIED,
-                "use an identity whose role has this right, or ask a manager",
-                true,
-            ));
+            return Err(coded_status(Code::PermissionDenied, self.plane.refusal(), code::DENIED, true));
         }
         if self.tls.admissions().is_locked(&peer.leaf) {
             let refusal = || Status::permission_denied("a locked server may only ask to be unlocked");

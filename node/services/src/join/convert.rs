@@ -13,7 +13,7 @@ use plantao_node_raft::consensus::Status as Seen;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_proto::peer::v1;
-use plantao_proto::refusal::{coded_status, error_status};
+use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
 /// Returns the digest of a join token. The replicated state stores only this digest.
@@ -92,12 +92,12 @@ pub(super) fn replaced(rows_now: &dyn View, request: &v1::JoinRequest) -> Result
 
 /// Builds the error for a name that a running node already has.
 pub(super) fn name_in_use(name: &str, node: u64) -> Status {
-    let help = "give this node another node.name, or let it take that one's place: `plantao member replace`";
+    let help = code::fix(code::NAME_IN_USE);
     let text = format!(
         "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
         code::NAME_IN_USE
     );
-    error_status(Code::FailedPrecondition, text, code::NAME_IN_USE, help, true)
+    coded_status(Code::FailedPrecondition, text, code::NAME_IN_USE, true)
 }
 
 /// Builds the command that spends a token. The token decides the node's role, whatever the node claims.

@@ -7,7 +7,7 @@ use super::outbound::{Relay, Target, find_target};
 use plantao_message::code;
 use plantao_node_raft::consensus::{Affiliation, Consensus, DiskFault};
 use plantao_node_raft::transport::PeerChannels;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -55,13 +55,7 @@ pub(in crate::app) fn forward_while_disk_is_bad(local: Handler, consensus: Conse
             Some(_) if path == CONDITION => local(request),
             Some(fault) => {
                 let text = format!("the disk of this node {}, and no other node can take the request", fault.verb());
-                let refusal = error_status(
-                    Code::Unavailable,
-                    text,
-                    code::DISK_HANGS,
-                    "ask another node; look: plantao status",
-                    true,
-                );
+                let refusal = coded_status(Code::Unavailable, text, code::DISK_HANGS, true);
                 Box::pin(std::future::ready(refusal.into_http()))
             }
         }

@@ -8,7 +8,7 @@ use crate::monitoring::notices::{Notices, monitor_origin, smtp};
 use plantao_message::{Phrase, code};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
@@ -42,15 +42,7 @@ impl rpc::admin::NoticeService for Notices {
 
     async fn send_test(&self, request: Request<v1::SendTestRequest>) -> Result<Response<v1::SendTestResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
-        let refused = |error: anyhow::Error| {
-            error_status(
-                Code::FailedPrecondition,
-                error.to_string(),
-                code::MAIL_NOT_SENT,
-                "check the settings: plantao notice show",
-                true,
-            )
-        };
+        let refused = |error: anyhow::Error| coded_status(Code::FailedPrecondition, error, code::MAIL_NOT_SENT, true);
         self.send_test(request.get_ref().report).await.map_err(refused)?;
         Ok(Response::new(v1::SendTestResponse {}))
     }
@@ -62,9 +54,8 @@ impl rpc::admin::NoticeService for Notices {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let addresses = self.pages.retire().await.map_err(|error| Status::internal(format!("{error:#}")))?;
         if addresses.is_empty() {
-            let help = "stop the web app first: systemctl disable --now plantao-web";
-            let text = Phrase("service-node-no-stopped-web-app").to_string();
-            return Err(error_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP, help, true));
+            let text = Phrase("service-node-no-stopped-web-app");
+            return Err(coded_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP, true));
         }
         Ok(Response::new(v1::RetirePagesResponse { addresses }))
     }
