@@ -4,12 +4,19 @@ groups:
   - name: plantao
     rules:
       - alert: PlantaoNoLeader
-        expr: max by (network) (plantao_raft_leader_known) == 0
+        expr: max by (network) (plantao_raft_leader_known) == 0 or max by (network) (up{job="plantao"}) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "No node knows a leader: nothing can be written."
           runbook: plantao explain PlantaoNoLeader
+      - alert: PlantaoClaimFails
+        expr: max by (network, claim) (plantao_claims{claim=~"saves|mail|restorable",state="fails"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node does not save or cannot send e-mail, or a backup cannot be restored."
+          runbook: plantao explain PlantaoClaimFails
       - alert: PlantaoNodeDown
         expr: up{job="plantao"} == 0
         for: 1m

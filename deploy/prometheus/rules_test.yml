@@ -20,6 +20,33 @@ tests:
             exp_annotations:
               summary: "No node knows a leader: nothing can be written."
               runbook: plantao explain PlantaoNoLeader
+  - name: all nodes of one cluster are down, and one of another
+    interval: 1m
+    input_series:
+      - { series: 'up{job="plantao", network="a", instance="centro"}', values: '0x5' }
+      - { series: 'up{job="plantao", network="b", instance="outra"}', values: '0x5' }
+      - { series: 'up{job="plantao", network="b", instance="cofre"}', values: '1x5' }
+    alert_rule_test:
+      - alertname: PlantaoNoLeader
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, network: a }
+            exp_annotations:
+              summary: "No node knows a leader: nothing can be written."
+              runbook: plantao explain PlantaoNoLeader
+  - name: a backup has failed, and another cluster has never made one
+    interval: 1m
+    input_series:
+      - { series: 'plantao_claims{network="a", claim="restorable", state="fails"}', values: '1x20' }
+      - { series: 'plantao_claims{network="b", claim="restorable", state="limit"}', values: '1x20' }
+    alert_rule_test:
+      - alertname: PlantaoClaimFails
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, network: a, claim: restorable }
+            exp_annotations:
+              summary: "A node does not save or cannot send e-mail, or a backup cannot be restored."
+              runbook: plantao explain PlantaoClaimFails
   - name: one node behind the others
     interval: 1m
     input_series:

@@ -35,6 +35,7 @@ pub static ALERTS: &[Alert] = alerts![
     "PlantaoCertificateExpires",
     "PlantaoCertificateReloadFailed",
     "PlantaoCertificateRenewalDue",
+    "PlantaoClaimFails",
     "PlantaoDiskFilling",
     "PlantaoDiskNearlyFull",
     "PlantaoImageCopiesBad",
