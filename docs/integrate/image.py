@@ -14,7 +14,6 @@ from plantao.public.v1.images_pb2_grpc import ImageServiceStub
 from plantao.public.v1.patients_pb2_grpc import PatientServiceStub
 
 TYPES = {".jpg": images.MEDIA_TYPE_JPEG, ".png": images.MEDIA_TYPE_PNG}
-CHUNK_BYTES = 1 << 20
 
 network = Network(sys.argv[1], sys.argv[3:])
 file = Path(sys.argv[2])
@@ -47,24 +46,26 @@ begin = images.BeginUploadRequest(
     bytes=len(photo),
     taken_ms=now_ms(),
 )
+begun = network.call(ImageServiceStub, "BeginUpload", begin)
+refusal = begun.outcome.rejection
+if refusal.code:
+    sys.exit(f"not begun: {refusal.message} (PLT-{refusal.code})")
+
+# Each chunk has a call of its own, so a slow line loses nothing at the call's deadline.
+upload = begun.upload
+while upload.next_sequence < upload.chunk_count:
+    start = upload.next_sequence * upload.chunk_bytes
+    data = photo[start : start + upload.chunk_bytes]
+    chunk = images.UploadRequest(upload_id=upload_id, sequence=upload.next_sequence, data=data)
+    upload = network.call(ImageServiceStub, "Upload", [chunk]).upload
+
 finish = images.FinishUploadRequest(
     header=header(),
     upload_id=upload_id,
     sha256=hashlib.sha256(photo).digest(),
     bytes=len(photo),
 )
-parts = [images.PutImageRequest(begin=begin)]
-for sequence, start in enumerate(range(0, len(photo), CHUNK_BYTES)):
-    data = photo[start : start + CHUNK_BYTES]
-    chunk = images.UploadRequest(upload_id=upload_id, sequence=sequence, data=data)
-    parts.append(images.PutImageRequest(chunk=chunk))
-parts.append(images.PutImageRequest(finish=finish))
-
-answer = network.call(ImageServiceStub, "PutImage", parts)
-refusal = answer.begun.rejection
-if refusal.code:
-    sys.exit(f"not begun: {refusal.message} (PLT-{refusal.code})")
-result = answer.finished
+result = network.call(ImageServiceStub, "FinishUpload", finish)
 while result.HasField("waiting"):  # Not safe yet: a second site has to store it.
     time.sleep(result.waiting.retry_after_ms / 1000)
     result = network.call(ImageServiceStub, "FinishUpload", finish)

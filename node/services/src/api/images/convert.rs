@@ -168,7 +168,11 @@ pub(super) fn wire_upload(view: UploadView) -> v1::Upload {
 
 /// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
 fn waiting(view: UploadView) -> v1::ImageWaiting {
-    let message = if view.waits_for_off_site { "waiting for off-site" } else { "waiting for a second site" };
+    let message = match view.waits_for_off_site {
+        _ if view.next < view.chunks => "waiting for the remaining chunks: send them with Upload",
+        true => "waiting for off-site",
+        false => "waiting for a second site",
+    };
     v1::ImageWaiting { upload: Some(wire_upload(view)), retry_after_ms: 500, message: message.to_owned() }
 }
 
