@@ -28,6 +28,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
+use tokio::time::{Sleep, sleep};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
@@ -38,6 +39,9 @@ const READY_MAX: usize = 32;
 
 /// Pause after a failed `accept`: with no file descriptor left it fails at once, and the loop would spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// The time that calls under way get to end, once their connection has reached its age.
+const DRAIN_TIME: Duration = Duration::from_secs(30);
 
 /// The address and the connection limits of an acceptor.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -54,6 +58,8 @@ pub struct AcceptorOptions {
     pub connections_max: usize,
     /// Limit on open connections of one identity. Further connections are closed after the handshake.
     pub connections_per_identity_max: usize,
+    /// The age at which a connection is closed, even with an open stream.
+    pub lifetime: Option<Duration>,
 }
 
 impl AcceptorOptions {
@@ -72,6 +78,7 @@ impl AcceptorOptions {
             handshakes_per_address_max: handshakes_max / 4 * 3,
             connections_max,
             connections_per_identity_max,
+            lifetime: plane.connection_age().map(|age| age + DRAIN_TIME),
         }
     }
 }
@@ -265,10 +272,12 @@ pub(super) struct PresentedChain {
     pub(super) generation: AtomicU64,
 }
 
-/// A connection that has finished its handshake. It closes when the caller's certificate is revoked.
+/// A connection that has finished its handshake. It closes when the caller's certificate is revoked, and at the end of its
+/// lifetime.
 pub struct TlsConnection {
     stream: Gathered<Guarded<TlsStream<Stream>>>,
     peer: PeerIdentity,
+    end: Option<Pin<Box<Sleep>>>,
     _open: Arc<()>,
     _place: OwnedSemaphorePermit,
     _share: Share<[u8; 16]>,
@@ -290,6 +299,9 @@ impl Connected for TlsConnection {
 
 impl AsyncRead for TlsConnection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.end.as_mut().is_some_and(|end| end.as_mut().poll(cx).is_ready()) {
+            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+        }
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
@@ -324,6 +336,7 @@ impl AsyncWrite for TlsConnection {
 struct HandshakeContext {
     tls: ServerTls,
     timeout: Duration,
+    lifetime: Option<Duration>,
     counters: Arc<Counters>,
     addresses: Arc<Shares<IpAddr>>,
     identities: Arc<Shares<[u8; 16]>>,
@@ -337,6 +350,7 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
     let door = Arc::new(HandshakeContext {
         tls,
         timeout: options.handshake_timeout,
+        lifetime: options.lifetime,
         counters: meter.0,
         addresses: Shares::new(options.handshakes_per_address_max),
         identities: Shares::new(options.connections_per_identity_max),
@@ -358,7 +372,7 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
                 }
                 Err(error) => {
                     debug!(%error, "accept failed");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    sleep(ACCEPT_PAUSE).await;
                 }
             },
             Some(_) = handshakes.join_next() => {}
@@ -418,8 +432,10 @@ impl HandshakeContext {
         let stream = Gathered::new(guarded);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
+        let end = self.lifetime.map(|lifetime| Box::pin(sleep(lifetime)));
+        let connection = TlsConnection { stream, peer, end, _open: open, _place: place, _share: of_identity };
         // Sending fails only when the server is gone, so the connection can be dropped too.
-        let _ = self.ready.send(TlsConnection { stream, peer, _open: open, _place: place, _share: of_identity }).await;
+        let _ = self.ready.send(connection).await;
     }
 
     async fn handshake(&self, tcp: Stream, remote_addr: SocketAddr) -> io::Result<(TlsStream<Stream>, PeerIdentity)> {

@@ -20,9 +20,8 @@ pub struct ServerLimits {
     pub keep_alive_interval: Duration,
     /// How long the ping may take before the connection is closed.
     pub keep_alive_timeout: Duration,
-    /// The age at which a connection is drained, and the time allowed for draining. `None` for peers, because all of them
-    /// reconnecting at once would look like a failure. Their certificates are checked again at each reload instead.
-    pub connection_age: Option<(Duration, Duration)>,
+    /// The age at which the server asks the caller for a new connection. Calls under way go on until the acceptor closes the old one.
+    pub connection_age: Option<Duration>,
     /// HTTP/2 window of one stream, bytes.
     pub stream_window_bytes: u32,
     /// HTTP/2 window of a connection, bytes.
@@ -36,14 +35,14 @@ pub struct ServerLimits {
 impl ServerLimits {
     /// The defaults of a plane.
     pub const fn for_plane(plane: Plane) -> Self {
-        let age = Some((Duration::from_secs(60 * 60), Duration::from_secs(30)));
+        let connection_age = plane.connection_age();
         match plane {
             Plane::Public => Self {
                 streams_max: 256,
                 request_timeout: Some(Duration::from_secs(30)),
                 keep_alive_interval: Duration::from_secs(20),
                 keep_alive_timeout: Duration::from_secs(10),
-                connection_age: age,
+                connection_age,
                 // The window holds a whole image chunk. A smaller window would cost a round trip for each part of a chunk.
                 stream_window_bytes: 1 << 20,
                 connection_window_bytes: 4 << 20,
@@ -55,7 +54,7 @@ impl ServerLimits {
                 request_timeout: Some(Duration::from_secs(120)),
                 keep_alive_interval: Duration::from_secs(20),
                 keep_alive_timeout: Duration::from_secs(10),
-                connection_age: age,
+                connection_age,
                 stream_window_bytes: 256 << 10,
                 connection_window_bytes: 1 << 20,
                 pending_reset_streams_max: 20,
@@ -66,7 +65,7 @@ impl ServerLimits {
                 request_timeout: None,
                 keep_alive_interval: Duration::from_secs(5),
                 keep_alive_timeout: Duration::from_secs(5),
-                connection_age: None,
+                connection_age,
                 stream_window_bytes: 2 << 20,
                 connection_window_bytes: 8 << 20,
                 // A caller whose deadlines pass resets its streams; a slow disk must not cost it the connection.
@@ -91,8 +90,9 @@ pub fn server(limits: &ServerLimits, layer: PlaneLayer) -> Server<Stack<PlaneLay
         .http2_max_local_error_reset_streams(Some(limits.error_reset_streams_max))
         .initial_stream_window_size(limits.stream_window_bytes)
         .initial_connection_window_size(limits.connection_window_bytes);
-    if let Some((age, grace)) = limits.connection_age {
-        server = server.max_connection_age(age).max_connection_age_grace(grace);
+    if let Some(age) = limits.connection_age {
+        // With a grace period of its own, tonic would close the connection without announcing it.
+        server = server.max_connection_age(age);
     }
     if let Some(timeout) = limits.request_timeout {
         server = server.timeout(timeout);

@@ -14,6 +14,7 @@ use plantao_proto::refusal::worded_status;
 use plantao_proto::refusal::{coded_status, error_status};
 use std::fmt;
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tonic::Code;
 use tonic::{Request, Status};
 use tower::{Layer, Service};
@@ -53,6 +54,15 @@ impl Plane {
             Self::Public => "public",
             Self::Admin => "admin",
             Self::Peer => "peer",
+        }
+    }
+
+    /// The age at which a connection is drained, so that no stream outlives its certificate by long. `None` for peers, because all
+    /// of them reconnecting at once would look like a failure. Their certificates are checked again at each reload instead.
+    pub const fn connection_age(self) -> Option<Duration> {
+        match self {
+            Self::Public | Self::Admin => Some(Duration::from_secs(60 * 60)),
+            Self::Peer => None,
         }
     }
 

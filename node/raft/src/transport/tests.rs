@@ -117,6 +117,7 @@ async fn serve(tls: ServerTls, plane: Plane) -> Served {
 }
 
 async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, clock: SharedClock) -> Served {
+    let connection_age = options.lifetime.map(|lifetime| lifetime / 2);
     let acceptor = Acceptor::bind(options, tls.clone()).await.unwrap();
     let (address, meter) = (acceptor.local_addr(), acceptor.meter());
     assert_ne!(address.port(), 0);
@@ -130,7 +131,7 @@ async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, cloc
     });
     let mut task = JoinSet::new();
     task.spawn(async move {
-        server(&ServerLimits::for_plane(plane), PlaneLayer::new(plane, tls, clock))
+        server(&ServerLimits { connection_age, ..ServerLimits::for_plane(plane) }, PlaneLayer::new(plane, tls, clock))
             .add_service(health)
             .serve_with_incoming_shutdown(acceptor.incoming(), std::future::pending())
             .await
@@ -288,6 +289,31 @@ async fn silent_caller_times_out_without_blocking_other_callers() {
     let read = tokio::time::timeout(DEADLINE, silent.read(&mut [0; 1])).await.expect("dropped within the deadline");
     assert!(matches!(read, Ok(0) | Err(_)));
     served.wait_for(|counts| counts.timed_out == 1).await;
+}
+
+#[tokio::test]
+async fn an_old_connection_takes_no_new_calls_and_is_closed_later() {
+    let network = Network::new();
+    let options = AcceptorOptions { lifetime: Some(Duration::from_secs(8)), ..options(Plane::Public) };
+    let served = serve_with(network.reloader("node/1").server(), Plane::Public, options, Arc::new(SystemClock)).await;
+    let channel = dial(&network.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode);
+    let mut endless =
+        HealthClient::new(channel.clone()).watch(HealthCheckRequest::default()).await.unwrap().into_inner();
+    endless.message().await.unwrap();
+
+    let moving = async {
+        while served.meter.counts().accepted == 1 {
+            // A call that meets the announcement may fail unprocessed.
+            let _ = check(channel.clone()).await;
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        ended = endless.message() => panic!("cut without an announcement: {ended:?}"),
+        () = moving => {}
+    }
+    assert!(tokio::time::timeout(DEADLINE, endless.message()).await.expect("closed within the deadline").is_err());
 }
 
 #[tokio::test]
