@@ -54,6 +54,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -110,6 +111,7 @@ pub struct App {
     orders: mpsc::Receiver<Order>,
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
+    would_not_start: Arc<AtomicBool>,
 }
 
 impl App {
@@ -278,6 +280,7 @@ impl App {
             orders,
             restart,
             restart_orders: Some(restart_orders),
+            would_not_start: Arc::default(),
         };
         app.serve(config, health, survivors, invitations, doorway, started)?;
         drop(early);
@@ -360,6 +363,11 @@ impl App {
     /// Returns the receiver of operators' orders to restart this process. Only the first caller gets it.
     pub fn take_restart_orders(&mut self) -> Option<mpsc::Receiver<RestartOrder>> {
         self.restart_orders.take()
+    }
+
+    /// Returns the flag that the process sets while its next start would fail. The node then does not count as a spare.
+    pub fn would_not_start(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.would_not_start)
     }
 
     /// Stops the node gracefully: reports not ready, transfers leadership, drains requests, stops Raft and flushes the state.

@@ -75,7 +75,7 @@ fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_whi
 
     let monitor = site.spawn(
         "centro",
-        "mkdir push && cd push && touch first second && exec python3 -u -m http.server -b 10.0.0.1 3001",
+        "mkdir push && cd push && touch first second && echo 'OK (not found)' >deleted && exec python3 -u -m http.server -b 10.0.0.1 3001",
     );
     monitor.word_after("Serving");
     site.until(OFFICE, "plantao notice set --monitor kuma.example/push", 2, "https://");
@@ -94,6 +94,10 @@ fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_whi
     let _smtp = mail_server(&site);
     expect(&site, "mail", &["holds"; 3]);
     monitor.word_after("GET /second");
+
+    site.run(OFFICE, &format!("{set}/deleted"));
+    sleep(Duration::from_secs(60));
+    site.until(OFFICE, "plantao status", 0, "PLT-2340");
 }
 
 #[test]
@@ -104,6 +108,19 @@ fn a_voter_whose_log_was_deleted_under_it_is_no_spare() {
     site.until(OFFICE, "plantao status --check", 4, "cofre: os arquivos da pasta log");
     expect(&site, "spare", &["fails"]);
     site.run("cofre", "mv *.wal data/log");
+    expect(&site, "spare", &["holds"]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_voter_with_a_typing_error_in_its_settings_is_no_spare() {
+    let site = Site::installed();
+    site.run("cofre", "cp plantaod.toml kept && echo 'medum = 1' >>plantaod.toml");
+    sleep(Duration::from_secs(45));
+    site.until(OFFICE, "plantao status --check", 4, "cofre: funciona agora, mas não iniciaria de novo");
+    expect(&site, "spare", &["fails"]);
+    site.until(OFFICE, "plantao logs cofre", 0, "medum");
+    site.run("cofre", "cp kept plantaod.toml");
     expect(&site, "spare", &["holds"]);
 }
 

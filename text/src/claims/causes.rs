@@ -83,6 +83,11 @@ table! {
          descubra o que os apagou, e substitua o nó enquanto os outros funcionam: plantao member replace --help",
         "the files of its folder log were deleted, so the node will not start again\n\
          find out what deleted them, and replace the node while the others work: plantao member replace --help";
+    WOULD_NOT_START() = Alarm,
+        "funciona agora, mas não iniciaria de novo com a configuração, as chaves e os certificados de hoje\n\
+         não o desligue; veja o motivo em plantao logs desse nó",
+        "works now, but would not start again with today's settings, keys and certificates\n\
+         do not switch it off; see why in plantao logs of that node";
     DISKS_FULL() = Alarm,
         "a maioria dos discos está cheia\nlibere espaço: plantao doctor",
         "most disks are full\nfree space: plantao doctor";

@@ -11,6 +11,7 @@ const MINUTE_SHIFT: u32 = 17;
 const MINUTES: i64 = 2_048;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[repr(u32)]
 pub(crate) enum Sign {
     /// Its page serves its own staff, if only provisionally or to read.
     OwnStaff = 1,
@@ -43,6 +44,7 @@ pub(crate) enum Sign {
     LogDeleted = 1 << 29,
     /// Its data has a format level that it does not serve. It then sets no other bit.
     Unserved = 1 << 30,
+    WouldNotStart = 1 << 31,
 }
 
 #[derive(Clone, Copy, Default, Debug)]

@@ -35,7 +35,7 @@ pub(super) struct Network {
 impl Computer {
     /// Whether it may count towards a spare.
     pub(super) fn stores(&self) -> bool {
-        self.has(Sign::Stores) && !self.votes_late && self.unsteady.is_none()
+        self.has(Sign::Stores) && !self.has(Sign::WouldNotStart) && !self.votes_late && self.unsteady.is_none()
     }
 
     pub(super) fn saves(&self, network: &Network) -> State {
@@ -56,6 +56,7 @@ impl Computer {
             (!is_current, causes::NOT_CURRENT),
             (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
             (signs.has(Sign::RefusesImages), causes::REFUSES_IMAGES),
+            (signs.has(Sign::WouldNotStart), causes::WOULD_NOT_START),
         ];
         let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
         fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)

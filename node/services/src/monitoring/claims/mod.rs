@@ -32,6 +32,7 @@ use plantao_text::claims::{Claim, causes};
 use state::duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use steadiness::Recent;
@@ -50,6 +51,8 @@ pub struct Parts {
     pub chunks: LocalChunks,
     /// The folder of the Raft log.
     pub log: PathBuf,
+    /// Set while the installed program refuses today's settings, keys or certificates.
+    pub would_not_start: Arc<AtomicBool>,
     /// `notices.after`.
     pub after: Duration,
     /// `notices.explanations`.

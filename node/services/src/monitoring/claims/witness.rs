@@ -72,7 +72,7 @@ impl Claims {
         }
     }
 
-    fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 6] {
+    fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
         if self.0.outages.condition().is_confirmed {
@@ -91,6 +91,7 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
+            (Sign::WouldNotStart, self.0.would_not_start.load(Ordering::Relaxed)),
             (Sign::RefusesImages, folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.chunks.has_refused()),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
             (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),
