@@ -29,6 +29,7 @@ const IMPLICIT_TLS: &str = r#"
 import aiosmtpd.controller, aiosmtpd.handlers, aiosmtpd.smtp, pathlib, signal, ssl, sys
 def check(server, session, envelope, mechanism, login):
     wanted = (b"avisos", pathlib.Path("senha").read_bytes().strip())
+    open("logins", "a").write("login\n")
     return aiosmtpd.smtp.AuthResult(success=(login.login, login.password) == wanted, handled=False)
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain("tls/node.crt", "tls/node.key")
@@ -95,6 +96,13 @@ fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
     );
     site.run("centro", "plantao notice set --user avisos --password-file senha && plantao notice test");
     site.until("centro", "echo nova >senha; plantao notice test", 6, "535");
+
+    // A queued message does not repeat the refused password.
+    site.run("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
+    site.run("centro", ": >logins && plantao person reset renata && sleep 5");
+    assert!(site.run("centro", "plantao notice show").contains("Aguardando envio"));
+    assert_eq!(site.run("centro", "cat logins"), "");
+
     site.run("centro", "plantao notice set --password-file senha && plantao notice test");
     assert_eq!(site.run("centro", READ).matches("Teste de aviso").count(), 2);
 }

@@ -169,6 +169,7 @@ service-node-certificate-expired = this node's certificate has expired
 service-no-leader-known = no leader is known
 service-no-mail-server-set-plantao-notice = no mail server is set: plantao notice set --help
 service-restored-cluster-sends-no-e = a restored cluster sends no e-mail; if this is the real one: plantao todo done real-cluster
+service-mail-unknown-authority = the mail server's certificate is from an unknown authority; name that authority's certificate with --smtp-ca
 service-only-mail-server-on-node = only a mail server on the node itself works without TLS
 service-address-not-host-port = the address is not host:port
 service-e-mail-address-not-valid = this e-mail address is not valid: { $text }

@@ -169,6 +169,7 @@ service-node-certificate-expired = o certificado deste nó venceu
 service-no-leader-known = o cluster está sem líder
 service-no-mail-server-set-plantao-notice = nenhum servidor de e-mail foi configurado: plantao notice set --help
 service-restored-cluster-sends-no-e = um cluster restaurado não envia e-mail; se este é o de verdade: plantao todo done real-cluster
+service-mail-unknown-authority = o certificado do servidor de e-mail é de uma autoridade desconhecida; indique o certificado dela com --smtp-ca
 service-only-mail-server-on-node = só um servidor de e-mail no próprio nó funciona sem TLS
 service-address-not-host-port = o endereço não está no formato host:porta
 service-e-mail-address-not-valid = este endereço de e-mail não é válido: { $text }

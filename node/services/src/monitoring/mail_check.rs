@@ -57,6 +57,9 @@ struct Record {
     /// Since a refused message, only an accepted one is evidence, also under other settings.
     #[n(5)]
     needs_message: bool,
+    /// When the server last refused the password, unless it has accepted it since.
+    #[n(6)]
+    login_refused_ms: Option<i64>,
 }
 
 impl Record {
@@ -75,20 +78,22 @@ impl Record {
     fn after(self, attempt: Attempt, now_ms: i64) -> Self {
         let since_ms = self.failed_ms.unwrap_or(now_ms);
         let failed = Self { failed_ms: Some(since_ms), ..self };
+        let refused = Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed };
         match attempt {
             Attempt::Delivered => Self { needs_message: false, ..self.after(Attempt::Accepted, now_ms) },
-            Attempt::MessageRefused => Self { needs_message: true, ..self.after(Attempt::LoginRefused, now_ms) },
+            Attempt::MessageRefused => Self { needs_message: true, ..refused },
             Attempt::Accepted => Self {
                 accepted_ms: Some(now_ms),
                 failed_ms: None,
                 due_ms: now_ms + DAY_MS - HOUR_MS,
                 is_certain: false,
+                login_refused_ms: None,
                 ..self
             },
             Attempt::Failed => {
                 Self { due_ms: now_ms + ((now_ms - since_ms) / 4).clamp(RETRY_MS_MIN, RETRY_MS_MAX), ..failed }
             }
-            Attempt::LoginRefused => Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed },
+            Attempt::LoginRefused => Self { login_refused_ms: Some(now_ms), ..refused },
         }
     }
 }
@@ -122,6 +127,11 @@ impl MailCheck {
     pub(crate) fn is_due(&self, mail: &Mail, now_ms: i64) -> bool {
         // The network's time goes back in a restore.
         !(1..=DAY_MS + HOUR_MS).contains(&(self.under(mail).record.due_ms - now_ms)) && !mail.server.is_empty()
+    }
+
+    /// Whether messages wait, which they do for an hour after a refused password. Providers block an address that repeats one.
+    pub(crate) fn pauses_sending(&self, mail: &Mail, now_ms: i64) -> bool {
+        self.under(mail).record.login_refused_ms.is_some_and(|at_ms| (now_ms - at_ms).abs() < HOUR_MS)
     }
 
     pub(crate) fn note(&self, mail: &Mail, attempt: Attempt, now_ms: i64) {
@@ -221,8 +231,9 @@ mod tests {
         let check = MailCheck::load(first.file);
         check.doubt();
         assert!(!check.is_due(&mail, DAY_MS - 1) && check.is_due(&mail, DAY_MS) && check.finding(1) == Finding::Fails);
-        assert!(
-            check.is_due(&Mail { password: Password("new".into()), ..mail }, 1) && check.finding(1) == Finding::Untried
-        );
+        assert_eq!([HOUR_MS - 1, HOUR_MS].map(|ms| check.pauses_sending(&mail, ms)), [true, false]);
+        let corrected = Mail { password: Password("new".into()), ..mail };
+        assert!(check.is_due(&corrected, 1) && !check.pauses_sending(&corrected, 1));
+        assert_eq!(check.finding(1), Finding::Untried);
     }
 }

@@ -26,7 +26,10 @@ impl Courier {
         if is_mail_held(notices.requests.view()).unwrap_or(true) {
             return;
         }
-        for (delivery, notice) in self.attempts.due(waiting, current, Instant::now()) {
+        let is_paused = notices.claims.mail().pauses_sending(current, notices.now().millis());
+        let waiting =
+            Vec::from_iter(waiting.iter().copied().filter(|notice| !is_paused || notice.former_mail.is_some()));
+        for (delivery, notice) in self.attempts.due(&waiting, current, Instant::now()) {
             self.attempts.begin(delivery.clone(), Instant::now());
             let (mail, network) = (notice.mail(current).clone(), notices.identity.cluster().as_str().to_owned());
             let notice = wording::written(notice.clone(), &notices.zone);
@@ -37,15 +40,19 @@ impl Courier {
             self.running.spawn(async move {
                 let sending = Box::pin(smtp::send(&mail, &network, (&notice, list), &delivery.to));
                 // Without an answer the attempt would count as running for ever.
-                let result = match AssertUnwindSafe(sending).catch_unwind().await {
+                let sent = AssertUnwindSafe(sending).catch_unwind().await;
+                match (check, &sent) {
+                    (Some(check), Ok(Ok(()))) => check.note(&mail, Attempt::Delivered, began_ms),
+                    (Some(check), Ok(Err(unsent))) if unsent.is_refused_login => {
+                        check.note(&mail, Attempt::LoginRefused, began_ms);
+                    }
+                    (Some(check), Ok(Err(unsent))) if unsent.refusal.is_of_server => check.doubt(),
+                    _ => {}
+                }
+                let result = match sent {
                     Ok(sent) => sent.map_err(|unsent| unsent.refusal),
                     Err(_) => Err(Refusal { is_of_server: false, is_permanent: false }),
                 };
-                match (check, result) {
-                    (Some(check), Ok(())) => check.note(&mail, Attempt::Delivered, began_ms),
-                    (Some(check), Err(refusal)) if refusal.is_of_server => check.doubt(),
-                    _ => {}
-                }
                 if let Err(refusal) = result {
                     // The server's words may quote an address, so only `plantao notice test` shows them.
                     warn!(notice = notice.id, ?refusal, "the mail server did not accept a notice for one recipient");

@@ -55,7 +55,7 @@ impl Notices {
         let best = results.iter().flatten().min_by_key(|result| result.is_err());
         let outcome = match best {
             Some(Ok(())) => Attempt::Delivered,
-            Some(Err(unsent)) if unsent.is_refused_login() => Attempt::LoginRefused,
+            Some(Err(unsent)) if unsent.is_refused_login => Attempt::LoginRefused,
             Some(Err(unsent)) if !unsent.refusal.is_of_server => Attempt::MessageRefused,
             _ => Attempt::Failed,
         };
@@ -93,7 +93,7 @@ impl Notices {
                 let probed = Box::pin(smtp::probe(&mail, self.identity.cluster().as_str())).await;
                 let outcome = probed.err().map_or(Attempt::Accepted, |unsent| {
                     warn!(refusal = ?unsent.refusal, "the mail server does not accept this node");
-                    if unsent.is_refused_login() { Attempt::LoginRefused } else { Attempt::Failed }
+                    if unsent.is_refused_login { Attempt::LoginRefused } else { Attempt::Failed }
                 });
                 // An operator's test may have overtaken this one.
                 if has_line() && settings() == mail && check.is_due(&mail, self.now().millis()) {
@@ -170,6 +170,9 @@ async fn call(url: &str) -> anyhow::Result<()> {
     let _ = (*provider()).clone().install_default();
     let client =
         reqwest::Client::builder().timeout(CALL_TIME_MAX).redirect(reqwest::redirect::Policy::none()).build()?;
-    ensure!(client.get(url).send().await?.status().is_success());
+    let mut answer = client.get(url).send().await?;
+    ensure!(answer.status().is_success());
+    // healthchecks.io refuses an unknown check with status 200 and "OK (not found)".
+    ensure!(!answer.chunk().await?.is_some_and(|body| body.starts_with(b"OK (")));
     Ok(())
 }

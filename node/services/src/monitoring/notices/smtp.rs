@@ -13,8 +13,9 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParam
 use lettre::transport::smtp::commands;
 use lettre::transport::smtp::extension::ClientId;
 use plantao_domain::notices::{Mail, Notice, Security};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_text::notices::{ERASURE_LIST_FILE, whom_to_call};
+use rustls::CertificateError::UnknownIssuer;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -29,6 +30,8 @@ const QUIT_TIME_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Unsent {
     pub(super) refusal: Refusal,
+    /// The server has refused the password for good, whatever its code.
+    pub(super) is_refused_login: bool,
     /// May quote an address, so it never goes to the log.
     pub(super) error: anyhow::Error,
 }
@@ -42,19 +45,28 @@ pub(super) struct Refusal {
 }
 
 impl Unsent {
-    /// RFC 4954 has the codes 530 to 538 for that.
-    pub(super) fn is_refused_login(&self) -> bool {
-        let code = self.error.downcast_ref::<lettre::transport::smtp::Error>().and_then(|error| error.status());
-        code.is_some_and(|code| code.to_string().starts_with("53"))
+    fn of_server(error: anyhow::Error) -> Self {
+        let refusal = Refusal { is_of_server: true, is_permanent: is_permanent(&error) };
+        Self { refusal, is_refused_login: false, error: connection_fault(&error).map_or(error, anyhow::Error::new) }
     }
 
-    fn of_server(error: anyhow::Error) -> Self {
-        Self { refusal: Refusal { is_of_server: true, is_permanent: is_permanent(&error) }, error }
+    fn of_login(error: anyhow::Error) -> Self {
+        Self { is_refused_login: is_permanent(&error), ..Self::of_server(error) }
     }
 
     fn of_message(error: anyhow::Error) -> Self {
-        Self { refusal: Refusal { is_of_server: false, is_permanent: is_permanent(&error) }, error }
+        let refusal = Refusal { is_of_server: false, is_permanent: is_permanent(&error) };
+        Self { refusal, is_refused_login: false, error }
     }
+}
+
+/// Words a fault of the connection, which the mail library reports only in English.
+fn connection_fault(error: &anyhow::Error) -> Option<Text> {
+    let fault = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
+    Some(match fault.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(UnknownIssuer)) => Phrase("service-mail-unknown-authority").into(),
+        _ => plantao_message::cause(fault),
+    })
 }
 
 fn is_permanent(error: &anyhow::Error) -> bool {
@@ -78,7 +90,7 @@ pub(super) async fn send(
     let (from, to, message) = letter().map_err(Unsent::of_message)?;
     let greeting = ClientId::Domain(greeting(from.domain(), network));
     let envelope = Envelope::new(Some(from), vec![to]).map_err(|error| Unsent::of_message(error.into()))?;
-    let mut connection = within(LOGIN_TIME_MAX, Box::pin(log_in(mail, &greeting))).await.map_err(Unsent::of_server)?;
+    let mut connection = log_in(mail, &greeting).await?;
     let sending = async { anyhow::Ok(connection.send(&envelope, &message.formatted()).await?) };
     within(MESSAGE_TIME_MAX, sending).await.map_err(Unsent::of_message)?;
     let _ = timeout(QUIT_TIME_MAX, connection.quit()).await;
@@ -89,7 +101,7 @@ pub(super) async fn send(
 pub(super) async fn probe(mail: &Mail, network: &str) -> Result<(), Unsent> {
     let from = mailbox(&mail.from).map_err(Unsent::of_message)?.email;
     let greeting = ClientId::Domain(greeting(from.domain(), network));
-    let mut connection = within(LOGIN_TIME_MAX, Box::pin(log_in(mail, &greeting))).await.map_err(Unsent::of_server)?;
+    let mut connection = log_in(mail, &greeting).await?;
     let asking = async {
         connection.command(commands::Mail::new(Some(from), Vec::new())).await?;
         for to in &mail.to {
@@ -108,16 +120,23 @@ async fn within<T>(limit: Duration, step: impl Future<Output = anyhow::Result<T>
     timeout(limit, step).await.unwrap_or_else(|_| Err(anyhow!(Phrase("service-no-answer-in-time"))))
 }
 
-async fn log_in(mail: &Mail, greeting: &ClientId) -> anyhow::Result<AsyncSmtpConnection> {
+async fn log_in(mail: &Mail, greeting: &ClientId) -> Result<AsyncSmtpConnection, Unsent> {
+    let mut connection = within(LOGIN_TIME_MAX, Box::pin(connect(mail, greeting))).await.map_err(Unsent::of_server)?;
+    if !mail.user.is_empty() {
+        let credentials = Credentials::new(mail.user.clone(), mail.password.0.clone());
+        let asking = async { anyhow::Ok(connection.auth(DEFAULT_MECHANISMS, &credentials).await?) };
+        within(LOGIN_TIME_MAX, asking).await.map_err(Unsent::of_login)?;
+    }
+    Ok(connection)
+}
+
+async fn connect(mail: &Mail, greeting: &ClientId) -> anyhow::Result<AsyncSmtpConnection> {
     let Server { host, port, tls } = Server::of(mail)?;
     let at_once = (mail.security == Security::Tls).then(|| tls.clone());
     let mut connection =
         AsyncSmtpConnection::connect_tokio1((host, port), Some(CONNECT_TIME_MAX), greeting, at_once, None).await?;
     if mail.security == Security::StartTls {
         connection.starttls(tls, greeting).await?;
-    }
-    if !mail.user.is_empty() {
-        connection.auth(DEFAULT_MECHANISMS, &Credentials::new(mail.user.clone(), mail.password.0.clone())).await?;
     }
     Ok(connection)
 }
