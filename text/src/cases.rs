@@ -57,14 +57,14 @@ impl Wording {
 /// A sentence that names an undeclared value does not compile.
 macro_rules! wording {
     (@count ($($value:ident),*)) => { <[&str]>::len(&[$(stringify!($value)),*]) };
-    (($($value:ident),*) $portuguese:literal, $english:literal) => {
+    (($($value:ident),*) $portuguese:literal, $english:literal $(, $remedy:expr)?) => {
         $crate::cases::Wording(|lang, values| {
             let [$($value),*] = values else { return None };
             $(let _ = $value;)*
             Some(match lang {
                 $crate::Lang::PtBr => format!($portuguese),
                 $crate::Lang::En => format!($english),
-            })
+            } $(+ "\n" + &lang.say($remedy))?)
         })
     };
 }

@@ -357,7 +357,7 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
             let version = if is_provisional(args.seen_version) { 0 } else { args.seen_version };
             let (_, seen) = match cluster.patient(patient, version).await {
                 // If only the version is unknown, the write's refusal names the current one.
-                Err(plantao_client::Error::NotFound(_)) => cluster.patient(patient, 0).await?,
+                Err(Failure::NotThere { .. }) => cluster.patient(patient, 0).await?,
                 seen => seen?,
             };
             args.who.over(seen.demographics.unwrap_or_default())?

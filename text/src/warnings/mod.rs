@@ -142,7 +142,7 @@ mod tests {
         for kind in ALL {
             assert_eq!(meaning(kind), meaning(Kind::of_code(kind.code)), "{}", kind.name);
             for lang in [Lang::PtBr, Lang::En] {
-                let lines = (0..4).find_map(|count| kind.lines(lang, &vec!["x".to_owned(); count]));
+                let lines = (0..6).find_map(|count| kind.lines(lang, &vec!["x".to_owned(); count]));
                 assert!(lines.is_some_and(|(_, remedy)| !remedy.is_empty()), "{}", kind.name);
             }
         }

@@ -3,7 +3,8 @@
 //! ```text
 //! NAME(values) = code, urgency, e-mail, the claim that it explains, the manager's task,
 //!     id "…",                        only if it is about the network; otherwise it is about the node that gives it
-//!     pt "what\nremedy", en "…";
+//!     pt "what\nremedy", en "…",
+//!     remedy TEXT;                   in place of the second line, if that depends on the values
 //! ```
 //! Reword the sentences freely. Never change a name, the values or an `id`: other versions read the first two, and accepted
 //! risks and open incidents are stored under a checksum of the `id`.
@@ -13,13 +14,13 @@ use super::Urgency::{Risk, Soon, Stopped, Today};
 use super::{Kind, tasks};
 use crate::cases::{Declared, wording};
 use crate::claims::Claim::{GoesOn, Reached, Restorable, Saves, Spare};
-use plantao_message::code;
+use plantao_message::{Text, code, text};
 
 macro_rules! table {
     (@id $values:tt) => { None };
     (@id $values:tt $id:literal) => { Some(wording!($values $id, $id)) };
     ($($name:ident $values:tt = $code:ident, $urgency:ident, $mail:ident, $claim:expr, $task:ident,
-        $(id $id:literal,)? pt $portuguese:literal, en $english:literal;)*) => {
+        $(id $id:literal,)? pt $portuguese:literal, en $english:literal $(, remedy $remedy:expr)?;)*) => {
         $(
             #[doc = concat!("```text\n", $english, "\n```")]
             pub const $name: Declared<Kind, { wording!(@count $values) }> = Declared(&Kind {
@@ -30,11 +31,20 @@ macro_rules! table {
                 claim: $claim,
                 task: tasks::$task,
                 id: table!(@id $values $($id)?),
-                wording: wording!($values $portuguese, $english),
+                wording: wording!($values $portuguese, $english $(, $remedy)?),
             });
         )*
         pub(super) static ALL: &[&Kind] = &[$($name.0),*];
     };
+}
+
+/// How to bring the rolled-back node `old` back. `keep` has the entries that it lacks, and is empty while the cluster has a leader.
+fn rejoin(old: &str, keep: &str, cluster: &str) -> Text {
+    if keep.is_empty() {
+        text!("service-add-again-as-new-member", old)
+    } else {
+        text!("service-start-nodes-switched-off", keep, cluster)
+    }
 }
 
 table! {
@@ -133,18 +143,22 @@ table! {
             conclua a substituição: plantao member replace {name} --invite --reason perdido",
         en "a temporary relay runs in place of {name}\n\
             finish its replacement: plantao member replace {name} --invite --reason lost";
-    OLD_COPY_STARTED(remedy) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
-        pt "este nó foi revertido: ele já funcionou com dados mais novos que os deste diretório\n{remedy}",
-        en "this node was rolled back: it has already run with a newer data directory than this one\n{remedy}";
-    OLD_COPY_ENDS_EARLY(has, had, remedy) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
-        pt "este nó foi revertido: os dados dele vão até o índice {has}, e o nó já tinha o {had}\n{remedy}",
-        en "this node was rolled back: its data directory ends at entry {has}, and the node had entry {had}\n{remedy}";
-    OLD_COPY_LACKS_VOTE(remedy) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
-        pt "este nó foi revertido: nos dados dele falta um voto que ele já deu\n{remedy}",
-        en "this node was rolled back: its data directory lacks a vote that the node gave\n{remedy}";
-    OLD_COPY_REFUSED(name, address, remedy) = OLD_COPY_STARTED, Today, Reminded, Some(Spare), UPKEEP,
-        pt "{name} foi revertido para um estado anterior dos dados, em {address}: os votos dele não contam\n{remedy}",
-        en "{name} was rolled back to an earlier state of its data directory, at {address}: its votes do not count\n{remedy}";
+    OLD_COPY_STARTED(old, keep, cluster) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
+        pt "este nó foi revertido: ele já funcionou com dados mais novos que os deste diretório",
+        en "this node was rolled back: it has already run with a newer data directory than this one",
+        remedy rejoin(old, keep, cluster);
+    OLD_COPY_ENDS_EARLY(has, had, old, keep, cluster) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
+        pt "este nó foi revertido: os dados dele vão até o índice {has}, e o nó já tinha o {had}",
+        en "this node was rolled back: its data directory ends at entry {has}, and the node had entry {had}",
+        remedy rejoin(old, keep, cluster);
+    OLD_COPY_LACKS_VOTE(old, keep, cluster) = OLD_COPY_STARTED, Today, Reminded, Some(Saves), UPKEEP,
+        pt "este nó foi revertido: nos dados dele falta um voto que ele já deu",
+        en "this node was rolled back: its data directory lacks a vote that the node gave",
+        remedy rejoin(old, keep, cluster);
+    OLD_COPY_REFUSED(old, address, keep, cluster) = OLD_COPY_STARTED, Today, Reminded, Some(Spare), UPKEEP,
+        pt "{old} foi revertido para um estado anterior dos dados, em {address}: os votos dele não contam",
+        en "{old} was rolled back to an earlier state of its data directory, at {address}: its votes do not count",
+        remedy rejoin(old, keep, cluster);
     TWIN_RUNS(address) = TWIN_RUNS, Today, Reminded, Some(Saves), UPKEEP,
         pt "outro servidor funciona como se fosse este nó, em {address}: este servidor não participa\n\
             desligue o servidor que não deveria estar ligado",

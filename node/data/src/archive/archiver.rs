@@ -378,7 +378,7 @@ impl Archiver {
         match ran {
             _ if before.state == state => {}
             Ok(()) => info!("the archive is up to date"),
-            Err(error) => warn!(error = plantao_node_raft::transport::error_chain(&error), "the archive stands still"),
+            Err(error) => warn!(error = %plantao_message::chain(&error), "the archive stands still"),
         }
         state
     }

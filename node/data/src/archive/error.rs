@@ -2,7 +2,7 @@
 
 use plantao_client_core::archive::{self, History, Period};
 use plantao_client_core::time::format_rfc3339;
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_store::storage::state;
 
 /// Why a run of the archive stopped. The next run tries again.
@@ -116,12 +116,9 @@ fn time(ms: i64) -> String {
     format_rfc3339(ms).unwrap_or_default()
 }
 
-fn list(periods: &[Period]) -> String {
+fn list(periods: &[Period]) -> Text {
     // The message shows whole seconds, so the start is rounded up to stay within the period.
     let first = |one: &Period| (one.from_ms.saturating_add(999) / 1_000 * 1_000).min(one.to_ms);
-    let each: Vec<String> = periods
-        .iter()
-        .map(|one| text!("request-from-to", one = time(first(one)), to_ms = time(one.to_ms)).to_string())
-        .collect();
-    each.into_iter().reduce(|one, other| text!("cli-both", one, other).to_string()).unwrap_or_default()
+    let each = periods.iter().map(|one| text!("request-from-to", one = time(first(one)), to_ms = time(one.to_ms)));
+    each.reduce(|one, other| text!("cli-both", one, other)).unwrap_or_default()
 }

@@ -35,8 +35,8 @@ enum DrillError {
     Stopped(&'static str),
 }
 
-impl<E: std::error::Error> From<E> for DrillError {
+impl<E: std::error::Error + 'static> From<E> for DrillError {
     fn from(error: E) -> Self {
-        Self::Failed(plantao_node_raft::transport::error_chain(&error))
+        Self::Failed(plantao_message::chain(&error).english())
     }
 }

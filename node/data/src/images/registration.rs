@@ -12,7 +12,6 @@ use plantao_message::Phrase;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
-use plantao_node_raft::transport::error_chain;
 use plantao_node_store::chunks::{
     ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver, OpenStoreError, disk_identity,
 };
@@ -80,7 +79,7 @@ impl Registration {
                 sleep(LOOK_EVERY).await;
                 continue;
             };
-            let text = error_chain(&error);
+            let text = plantao_message::chain(&error).english();
             // Every start begins with a wait for a leader or for this node's own row, so those errors are not logged.
             if !matches!(error, StepError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
                 && told.as_ref() != Some(&text)

@@ -37,7 +37,6 @@ pub use install::{InstallError, replace_credentials};
 pub use limits::{ServerLimits, server};
 pub use peers::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};
-pub use reload::chain as error_chain;
 pub use reload::{REVOKED_FILE, ReloadError, ReloadOutcome, ReloadStatus, TlsReloader};
 pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;

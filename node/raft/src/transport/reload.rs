@@ -13,7 +13,7 @@ use plantao_client_core::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
     Revocations, TimeFloor, TlsVersions, unix_seconds,
 };
-use plantao_message::Phrase;
+use plantao_message::{Phrase, chain};
 use plantao_node_base::clock::SharedClock;
 use std::fmt;
 use std::fs::File;
@@ -414,16 +414,4 @@ fn is_news(last: &mut Option<String>, error: &ReloadError) -> bool {
     let news = last.as_ref() != Some(&text);
     *last = Some(text);
     news
-}
-
-/// Formats an error with all its causes.
-pub fn chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        source = error.source();
-    }
-    text
 }

@@ -12,7 +12,7 @@ use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1 as admin;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::{coded_status, worded_status};
 use std::time::Duration;
 use tonic::Status;
 use tonic::{Code, Request};
@@ -56,7 +56,7 @@ pub(crate) fn join_token(
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn confirmed(written: &Written) -> Result<(), Status> {
     match &written.outcome {
-        Outcome::Rejected(rejection) => Err(Status::failed_precondition(refusal(rejection))),
+        Outcome::Rejected(rejection) => Err(worded_status(Code::FailedPrecondition, refusal(rejection))),
         _ => Ok(()),
     }
 }

@@ -72,8 +72,8 @@ pub(crate) fn status(error: &Error) -> Status {
 }
 
 /// A refusal with its code and remedy, for an answer that has room for one sentence only.
-pub(crate) fn refusal(rejection: &Rejection) -> String {
-    format!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code()))
+pub(crate) fn refusal(rejection: &Rejection) -> Text {
+    Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code())))
 }
 
 pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {

@@ -14,7 +14,7 @@ use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{DoorKey, Network, certificate_at};
 use plantao_domain::door::{Door as Row, Ports};
 use plantao_domain::{Actor, Command, Sealed};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, cause, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::people::door::{AcmeAccount, DoorSecrets};
@@ -58,11 +58,11 @@ pub(crate) enum Obstacle {
     #[error("{}", text!("service-obstacle-dns", value = _0))]
     Dns(String),
     #[error("{}", text!("service-obstacle-port", address = _0, why = _1))]
-    Port(String, String),
-    #[error("{}", text!("service-obstacle-authority", value = format!("{_0:#}")))]
+    Port(String, Text),
+    #[error("{}", text!("service-obstacle-authority", value = format_args!("{_0:#}")))]
     Authority(anyhow::Error),
     #[error("{}", text!("service-obstacle-certificate", value = _0))]
-    Certificate(String),
+    Certificate(Text),
     #[error(transparent)]
     Request(#[from] Error),
 }
@@ -226,13 +226,13 @@ impl Door {
             }
         };
         let key = DoorKey::from_pem(&name, &certificate_pem, &key_pem)
-            .map_err(|error| Obstacle::Certificate(error.to_string()))?;
+            .map_err(|error| Obstacle::Certificate(Text::of(&error)))?;
         let (from, until) = validity(&key);
         if !(from..until).contains(&self.requests().consensus().clock_time()) {
-            return Err(Obstacle::Certificate(Phrase("service-not-valid-today").to_string()));
+            return Err(Obstacle::Certificate(Phrase("service-not-valid-today").into()));
         }
         if is_exposed && key_pem == secrets.key_pem {
-            return Err(Obstacle::Certificate(Phrase("service-key-in-use-before-key").to_string()));
+            return Err(Obstacle::Certificate(Phrase("service-key-in-use-before-key").into()));
         }
         secrets = DoorSecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();
@@ -320,10 +320,10 @@ async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F
 where
     F: Future<Output = anyhow::Result<()>>,
 {
-    let (deadline, mut why) = (Instant::now() + FOLLOW_TIME_MAX, Phrase("service-no-answer-in-time").to_string());
+    let (deadline, mut why) = (Instant::now() + FOLLOW_TIME_MAX, Phrase("service-no-answer-in-time").into());
     while let Ok(tried) = timeout_at(deadline, attempt()).await {
         let Err(error) = tried else { return Ok(()) };
-        why = error.root_cause().to_string();
+        why = cause(error.root_cause());
         if timeout_at(deadline, sleep(TRY_EVERY)).await.is_err() {
             break;
         }

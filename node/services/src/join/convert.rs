@@ -13,7 +13,7 @@ use plantao_node_raft::consensus::Status as Seen;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_proto::peer::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::{coded_status, worded_status};
 use tonic::{Code, Status};
 
 /// Returns the digest of a join token. The replicated state stores only this digest.
@@ -70,7 +70,8 @@ fn slug(field: &str, text: &str) -> Result<String, Status> {
 /// Checks that `text` looks like an address at which other nodes can call a node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn check_address(text: &str) -> Result<(), Status> {
-    address::check(text).map_err(|fault| Status::invalid_argument(format!("node.peer_address: {fault}")))
+    address::check(text)
+        .map_err(|fault| worded_status(Code::InvalidArgument, format_args!("node.peer_address: {fault}")))
 }
 
 /// Whether a node may still join with this token, according to this node's rows.
@@ -125,7 +126,7 @@ pub(crate) fn redeem(request: &v1::JoinRequest) -> Result<Command, Status> {
 pub(crate) fn number(written: &Written) -> Result<NodeId, Status> {
     match &written.outcome {
         Outcome::Confirmed { node: Some(number), .. } => Ok(*number),
-        Outcome::Rejected(rejection) => Err(Status::permission_denied(refusal(rejection))),
+        Outcome::Rejected(rejection) => Err(worded_status(Code::PermissionDenied, refusal(rejection))),
         _ => Err(Status::internal("the join has no number")),
     }
 }

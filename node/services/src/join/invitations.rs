@@ -79,7 +79,7 @@ impl Invitations {
     pub(super) fn invite(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
         let key = Fingerprint::from_bytes(&invite.key).ok_or_else(|| Status::invalid_argument("key: 32 bytes"))?;
         if !invite.call_address.is_empty() {
-            address::check(&invite.call_address).map_err(|fault| Status::invalid_argument(fault.to_string()))?;
+            address::check(&invite.call_address).map_err(|fault| worded_status(tonic::Code::InvalidArgument, fault))?;
         }
         let now = Instant::now();
         let (mut all, until) = (self.open(), now + INVITATION_TTL);

@@ -27,7 +27,7 @@ use plantao_message::{Phrase, text};
 use plantao_node_app::app::{Platform, certificates, log_identity, owner};
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Replayed, Sources, replay};
-use plantao_node_raft::transport::{TlsReloader, error_chain};
+use plantao_node_raft::transport::TlsReloader;
 use plantao_node_store::crypto::RecoveryPhrase;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::{NodeIdentity, Raised};
@@ -140,9 +140,11 @@ pub(super) fn restore(
     writeln!(out, "{}", text!("server-if-clinic-changed-keys-after", newest))?;
     match revoked {
         Some(Ok(count)) => writeln!(out, "{}", text!("server-revoked-certificates-stay-revoked", count))?,
-        Some(Err(error)) => {
-            writeln!(out, "{}", text!("server-archived-list-of-revoked-certificates", error = error_chain(&error)))?
-        }
+        Some(Err(error)) => writeln!(
+            out,
+            "{}",
+            text!("server-archived-list-of-revoked-certificates", error = plantao_message::chain(&error))
+        )?,
         None => {}
     }
     lacks.print(&sources)?;

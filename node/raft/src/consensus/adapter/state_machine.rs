@@ -460,7 +460,7 @@ impl SnapshotBuilder {
                 built => return built,
             };
             self.store.health().map_err(ApplyError::State)?;
-            tracing::warn!(error = crate::transport::error_chain(&error), "no snapshot was made, so the log grows");
+            tracing::warn!(error = %plantao_message::chain(&error), "no snapshot was made, so the log grows");
             // A retry with no more free space would only fill the disk again.
             let too_little = full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {

@@ -11,9 +11,10 @@ use crate::leases::FOLLOW_EVERY;
 use crate::monitoring::warnings::Raised;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::CertificateId;
+use plantao_message::chain;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_data::requests::Requests;
-use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
+use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
@@ -91,7 +92,7 @@ fn refused(error: InstallError) -> Status {
         _ => Code::FailedPrecondition,
     };
     // After a failed write, the files on disk may be half replaced, but the credentials in use are unchanged.
-    coded_status(grpc, error_chain(&error), error.code(), true)
+    coded_status(grpc, chain(&error), error.code(), true)
 }
 
 impl rpc::admin::CertificateService for CertificateServices {
@@ -122,7 +123,7 @@ impl rpc::admin::CertificateService for CertificateServices {
             revoked_count: u32::try_from(list.len()).unwrap_or(u32::MAX),
             revocation_next_update_ms: ms(list.next_update()),
             revoked: status.revoked,
-            failures: failures.map(|error| error_chain(error.as_ref())).collect(),
+            failures: failures.map(|error| chain(error.as_ref()).english()).collect(),
         }))
     }
 
@@ -235,7 +236,7 @@ pub(super) fn warnings(certificate: &ReloadStatus, clock: &SharedClock, raised: 
         raised.add(table::CERTIFICATE_REVOKED.with([]));
     }
     if let Some(failure) = &certificate.list_failure {
-        raised.add(table::REVOCATIONS_FAIL.with([&error_chain(failure.as_ref())]));
+        raised.add(table::REVOCATIONS_FAIL.with([&chain(failure.as_ref())]));
     }
 }
 

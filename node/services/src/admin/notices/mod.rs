@@ -8,8 +8,7 @@ use crate::monitoring::notices::{Notices, monitor_origin, smtp};
 use plantao_message::{Phrase, code};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
-use plantao_proto::refusal::worded_status;
+use plantao_proto::refusal::{coded_status, worded_status};
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
@@ -23,7 +22,7 @@ impl rpc::admin::NoticeService for Notices {
         self.requests.up_to_date().await.map_err(|error| status(&error))?;
         let mail = convert::changed(&**self.requests.state(), wanted).map_err(|error| status(&error))?;
         if !mail.server.is_empty() {
-            smtp::check(&mail).map_err(|error| Status::invalid_argument(error.to_string()))?;
+            smtp::check(&mail).map_err(|error| worded_status(Code::InvalidArgument, error))?;
         } else if wanted.keep_server && (wanted.new_login || !wanted.keep_from || !wanted.keep_to) {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-no-mail-server-set")));
         }

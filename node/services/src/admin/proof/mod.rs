@@ -144,7 +144,7 @@ impl rpc::admin::ProofService for ProofServices {
         if let plantao_node_data::proof::CopiesOf::Image(id) = of
             && page.objects.is_empty()
         {
-            return Err(Status::not_found(text!("service-there-no-image", id).to_string()));
+            return Err(worded_status(tonic::Code::NotFound, text!("service-there-no-image", id)));
         }
         Ok(Response::new(convert::copies(&page)))
     }
