@@ -46,7 +46,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests make namespaces and mounts. Their overlays need a /tmp that is not an overlay itself.
       options: --privileged --init --shm-size 2g --volume /tmp
     steps:
@@ -57,7 +57,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
           package-manager-cache: false
       - uses: mamba-org/setup-micromamba@v3
         with:
@@ -108,5 +108,5 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95 && sudo apt-get update && sudo apt-get install --yes musl-tools
+      - run: rustup default 1.100 && sudo apt-get update && sudo apt-get install --yes musl-tools
       - run: .ci/run container
