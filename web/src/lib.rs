@@ -120,7 +120,6 @@ impl App {
 
 /// Runs `plantao-web` until a signal ends it.
 /// The program passes [`embed_manual!`], so that an edit of the manual does not recompile this library.
-#[must_use]
 pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
     plantao_client::process::program::forbid_dumps();
     help::set_files(manual);

@@ -120,7 +120,7 @@ fn make(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut left = bytes;
     let mut piece = vec![0; PIECE];
     while left > 0 {
-        for word in piece.chunks_exact_mut(8) {
+        for word in piece.as_chunks_mut::<8>().0 {
             state ^= state << 13;
             state ^= state >> 7;
             state ^= state << 17;

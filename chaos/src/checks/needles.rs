@@ -38,7 +38,7 @@ impl Needle {
 /// belong to the previous 3-byte group.
 fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let groups = bytes.get(skipped..).unwrap_or_default().chunks_exact(3);
+    let groups = bytes.get(skipped..).unwrap_or_default().as_chunks::<3>().0.iter();
     let letters = groups.flat_map(|group| {
         let word = group.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte));
         [18, 12, 6, 0].map(|shift| ALPHABET[(word >> shift & 63) as usize])

@@ -42,7 +42,7 @@ pub(crate) fn day_of(at_ms: i64) -> i64 {
 #[derive(Debug, thiserror::Error)]
 #[error("the workload cannot be prepared: {operation:?} was told {outcome:?}")]
 pub(crate) struct NotPrepared {
-    operation: Operation,
+    operation: Box<Operation>,
     outcome: Outcome,
 }
 
@@ -99,7 +99,7 @@ impl Clinic {
                 recorder.end(begun, outcome.clone(), world.now_ns());
             }
             if !matches!(outcome, Outcome::Confirmed { .. }) {
-                return Err(NotPrepared { operation, outcome });
+                return Err(NotPrepared { operation: Box::new(operation), outcome });
             }
         }
         Ok(())

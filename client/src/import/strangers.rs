@@ -200,11 +200,9 @@ impl Run<'_> {
         let chart = chart.ok_or(UNKNOWN)?;
         if !is_uuid(&who.id) && self.export.count(Phase::Patients) > 0 {
             // Without a name, the number may come from another program.
-            return Err(Unsure::new(
-                Fault::PatientNotListed,
-                Some(chart).filter(|_| self.network.options.source.is_some()),
-            )
-            .into());
+            return Err(
+                Unsure::new(Fault::PatientNotListed, self.network.options.source.is_some().then_some(chart)).into()
+            );
         }
         let is_bare = who.name.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty();
         if is_bare && need != Need::Folder {

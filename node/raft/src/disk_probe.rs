@@ -17,7 +17,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     let probing = async {
         let timer = consensus.disk_timer();
-        for count in 1_usize.. {
+        for count in 1..=usize::MAX {
             let (write, file) = (timer.begin(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);

@@ -10,7 +10,7 @@ use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 
 /// The candidate separators. The first one wins a tie.
-const SEPARATORS: [u8; 4] = [b';', b'\t', b',', b'|'];
+const SEPARATORS: [u8; 4] = *b";\t,|";
 /// The header is searched for in this many leading lines.
 const SNIFFED_LINES: usize = 50;
 /// The lines after an unclosed quote are read again. After this many re-read bytes, quotes no longer span lines, so that a file

@@ -135,14 +135,14 @@ pub(super) fn pick_endpoints(count: usize, taken: &[u16]) -> Result<Vec<Endpoint
         return Err(Error::NoPorts);
     }
     let at = |port: u16| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-    let four = |four: &[u16]| Endpoints {
-        public: at(four[0]),
-        admin: at(four[1]),
-        peer: at(four[2]),
-        metrics: at(four[3]),
-        called_at: at(four[2]),
+    let endpoints = |&[public, admin, peer, metrics]: &[u16; 4]| Endpoints {
+        public: at(public),
+        admin: at(admin),
+        peer: at(peer),
+        metrics: at(metrics),
+        called_at: at(peer),
     };
-    Ok(ports.chunks_exact(4).map(four).collect())
+    Ok(ports.as_chunks().0.iter().map(endpoints).collect())
 }
 
 /// The paths of a node's files.

@@ -102,7 +102,7 @@ impl Door {
 
     /// Binds the port, and retries until that succeeds. Returns `None` for port 0.
     async fn bind(&self, port: u16) -> Option<Listener> {
-        let address = Some(SocketAddr::new(self.0.parts.listen, port)).filter(|_| port != 0)?;
+        let address = (port != 0).then(|| SocketAddr::new(self.0.parts.listen, port))?;
         loop {
             match Network::System.listen(address).await {
                 Ok(listener) => {

@@ -270,7 +270,7 @@ impl Machine<'_> {
         let is_boxed = |source: &SlotSource| source.file().is_some_and(|file| KeyFolder::of(file).is_some());
         let are_boxed = config.slots.root.iter().chain([&config.slots.storage]).all(is_boxed);
         ensure!(!self.is_to_lock || are_boxed, Phrase("server-locked-server-generates-own-keys"));
-        let peer = Some(config.listen.peer).filter(|_| !self.holds_peer_port);
+        let peer = (!self.holds_peer_port).then_some(config.listen.peer);
         for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
             TcpListener::bind(address).with_context(|| text!("server-cannot-opened", address))?;
         }

@@ -224,13 +224,13 @@ impl Held {
                 (Some(a), Some(b)) => Some(a.min(b)),
                 (a, b) => a.or(b),
             };
-            for (lane, bytes) in lanes.iter_mut().zip(part.digest.to_bytes().chunks_exact(8)) {
-                *lane = lane.wrapping_add(u64::from_le_bytes(bytes.try_into().expect("eight bytes are a lane")));
+            for (lane, bytes) in lanes.iter_mut().zip(part.digest.to_bytes().as_chunks().0) {
+                *lane = lane.wrapping_add(u64::from_le_bytes(*bytes));
             }
         }
         let mut digest = [0; 32];
-        for (place, lane) in digest.chunks_exact_mut(8).zip(lanes) {
-            place.copy_from_slice(&lane.to_le_bytes());
+        for (place, lane) in digest.as_chunks_mut().0.iter_mut().zip(lanes) {
+            *place = lane.to_le_bytes();
         }
         total.digest = SetDigest::from_bytes(digest);
         total

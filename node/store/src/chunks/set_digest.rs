@@ -42,8 +42,8 @@ impl SetDigest {
     /// Encodes the four `u64` words in order, little-endian.
     pub fn to_bytes(self) -> [u8; 32] {
         let mut bytes = [0; 32];
-        for (place, lane) in bytes.chunks_exact_mut(8).zip(self.0) {
-            place.copy_from_slice(&lane.to_le_bytes());
+        for (place, lane) in bytes.as_chunks_mut().0.iter_mut().zip(self.0) {
+            *place = lane.to_le_bytes();
         }
         bytes
     }
@@ -70,8 +70,8 @@ fn lanes(id: &ChunkId) -> [u64; 4] {
 
 fn split(bytes: &[u8; 32]) -> [u64; 4] {
     let mut lanes = [0; 4];
-    for (lane, chunk) in lanes.iter_mut().zip(bytes.chunks_exact(8)) {
-        *lane = u64::from_le_bytes(chunk.try_into().expect("eight bytes are a lane"));
+    for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
+        *lane = u64::from_le_bytes(*chunk);
     }
     lanes
 }

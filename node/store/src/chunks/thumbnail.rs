@@ -151,7 +151,7 @@ impl JpegFrame {
 
     fn read(segment: &[u8], is_progressive: bool) -> Option<Self> {
         let &[_precision, h0, h1, w0, w1, count] = segment.first_chunk::<6>()?;
-        let components = segment.get(6..6 + usize::from(count) * 3)?.chunks_exact(3);
+        let components = segment.get(6..6 + usize::from(count) * 3)?.as_chunks::<3>().0.iter();
         let factors: Vec<(u64, u64)> = components.map(|c| (u64::from(c[1] >> 4), u64::from(c[1] & 0x0f))).collect();
         let most = factors.iter().map(|(h, _)| *h).max()? * factors.iter().map(|(_, v)| *v).max()?;
         let width = u32::from(u16::from_be_bytes([w0, w1]));
@@ -268,7 +268,7 @@ impl Downscaler {
         if self.taken == self.height {
             return;
         }
-        for (column, pixel) in (0_u64..).zip(rgb.chunks_exact(3).take(self.width as usize)) {
+        for (column, pixel) in (0_u64..).zip(rgb.as_chunks::<3>().0.iter().take(self.width as usize)) {
             let at = column * u64::from(self.target_width) / u64::from(self.width);
             let at = usize::try_from(at).unwrap_or_default();
             for (sum, value) in self.sums[at].iter_mut().zip(pixel) {

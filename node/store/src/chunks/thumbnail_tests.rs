@@ -129,8 +129,8 @@ fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
 #[test]
 fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
     let rgb = picture(640, 400);
-    let rgba: Vec<u8> = rgb.chunks_exact(3).flat_map(|p| [p[0], p[1], p[2], 255]).collect();
-    let grey: Vec<u8> = rgb.chunks_exact(3).map(|p| p[1]).collect();
+    let rgba: Vec<u8> = rgb.as_chunks::<3>().0.iter().flat_map(|p| [p[0], p[1], p[2], 255]).collect();
+    let grey: Vec<u8> = rgb.as_chunks::<3>().0.iter().map(|p| p[1]).collect();
     for (colour, pixels, red) in [
         (png::ColorType::Rgb, rgb, "red"),
         (png::ColorType::Rgba, rgba, "red"),

@@ -181,7 +181,7 @@ mod tests {
         let text = RecoveryPhrase::generate(&SystemEntropy).to_text();
         assert_eq!(RecoveryPhrase::parse("").err(), Some(PhraseError::Length { found: 0 }));
         assert_eq!(RecoveryPhrase::parse(&text[5..]).err(), Some(PhraseError::Length { found: 28 }));
-        let doubled = format!("{}{}", &text[..5], &*text);
+        let doubled = format!("{}{}", &text[..5], *text);
         assert_eq!(RecoveryPhrase::parse(&doubled).err(), Some(PhraseError::Length { found: 36 }));
         let mut impossible = text.to_string();
         impossible.replace_range(12..13, "U");

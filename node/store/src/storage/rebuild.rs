@@ -355,7 +355,7 @@ pub fn open_with(options: &Options, snapshots: &Snapshots, engines: OpenEngine) 
 /// Verifies the state, then converts or rebuilds it if necessary. The caller must hold no other reference to the store.
 pub fn finish(found: Unverified, snapshots: &Snapshots, engines: OpenEngine) -> Result<Opened, OpenError> {
     let (store, options) = (Arc::clone(&found.store), found.options.clone());
-    let from = Some(found.record.engine).filter(|_| found.is_elsewhere());
+    let from = found.is_elsewhere().then_some(found.record.engine);
     match found.verify(snapshots) {
         Ok(()) => {}
         Err(VerifyError::File(error)) => return Err(error.into()),

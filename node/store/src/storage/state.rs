@@ -255,16 +255,16 @@ pub mod digest {
 
     fn lanes(bytes: &[u8; 32]) -> [u64; 4] {
         let mut lanes = [0_u64; 4];
-        for (lane, chunk) in lanes.iter_mut().zip(bytes.chunks_exact(8)) {
-            *lane = u64::from_le_bytes(chunk.try_into().expect("chunks_exact gives 8 bytes"));
+        for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
+            *lane = u64::from_le_bytes(*chunk);
         }
         lanes
     }
 
     fn combine(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
         let (left, right) = (lanes(sum), lanes(row));
-        for ((chunk, left), right) in sum.chunks_exact_mut(8).zip(left).zip(right) {
-            chunk.copy_from_slice(&operation(left, right).to_le_bytes());
+        for ((chunk, left), right) in sum.as_chunks_mut().0.iter_mut().zip(left).zip(right) {
+            *chunk = operation(left, right).to_le_bytes();
         }
     }
 

@@ -198,8 +198,8 @@ impl Encode for Place {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
         let mut bytes = [TAG_PLACE; 33];
         let (_, numbers) = bytes.split_at_mut(1);
-        for (field, number) in numbers.chunks_exact_mut(8).zip([self.record, self.term, self.node, self.end]) {
-            field.copy_from_slice(&number.to_be_bytes());
+        for (field, number) in numbers.as_chunks_mut().0.iter_mut().zip([self.record, self.term, self.node, self.end]) {
+            *field = number.to_be_bytes();
         }
         writer.write_all(&bytes)?;
         Ok(bytes.len())
