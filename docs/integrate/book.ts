@@ -1,8 +1,10 @@
 // Books the next free half hour of a professional: node book.ts CERTIFICATE HOST:PORT...
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import type { ProtoGrpcType as AgendaTypes } from "./types/agenda";
@@ -27,20 +29,26 @@ const FINAL = [
 ];
 
 const [certificate, ...addresses] = process.argv.slice(2);
-const credentials = grpc.credentials.createSsl(
-  readFileSync(`${dirname(certificate)}/ca.crt`),
-  readFileSync(certificate.replace(/\.crt$/, ".key")),
-  readFileSync(certificate),
-);
 const files = ["agenda", "directory", "patients"].map((name) => `plantao/public/v1/${name}.proto`);
 const options = { includeDirs: ["proto"], keepCase: true, longs: Number, enums: String, defaults: true, oneofs: true };
 const definitions = grpc.loadPackageDefinition(loadSync(files, options)) as unknown;
 const api = (definitions as AgendaTypes & DirectoryTypes & PatientTypes).plantao.public.v1;
-const nodes = addresses.map((address) => ({
-  agenda: new api.AgendaService(address, credentials),
-  directory: new api.DirectoryService(address, credentials),
-  patients: new api.PatientService(address, credentials),
-}));
+const nodes = addresses.map((address) => {
+  const host = address.replace(/^\[?(.*?)\]?:\d+$/, "$1");
+  const credentials = grpc.credentials.createSsl(
+    readFileSync(`${dirname(certificate)}/ca.crt`),
+    readFileSync(certificate.replace(/\.crt$/, ".key")),
+    readFileSync(certificate),
+    { checkServerIdentity: (_, presented) => checkServerIdentity(host, presented) },
+  );
+  // Node.js refuses an IP address as the server name of TLS. The certificate is still checked against the address.
+  const channel = isIP(host) ? { "grpc.ssl_target_name_override": "plantao" } : {};
+  return {
+    agenda: new api.AgendaService(address, credentials, channel),
+    directory: new api.DirectoryService(address, credentials, channel),
+    patients: new api.PatientService(address, credentials, channel),
+  };
+});
 
 type Send<Answer> = (
   node: (typeof nodes)[0],

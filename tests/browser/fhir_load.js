@@ -18,7 +18,7 @@ const app = await new Program("Carga").admit();
 const grpc = load("@grpc/grpc-js");
 const definition = load("@grpc/proto-loader").loadSync("plantao/public/v1/records.proto", { includeDirs: [fileURLToPath(new URL("../../proto", import.meta.url))] });
 const credentials = grpc.credentials.createSsl(...["ca.crt", "software.key", "software.crt"].map((name) => readFileSync(name)), { checkServerIdentity() {} });
-const records = new (grpc.loadPackageDefinition(definition).plantao.public.v1.RecordService)(`${world.hosts.centro}:7400`, credentials, { "grpc.enable_http_proxy": 0 });
+const records = new (grpc.loadPackageDefinition(definition).plantao.public.v1.RecordService)(`${world.hosts.centro}:7400`, credentials, { "grpc.enable_http_proxy": 0, "grpc.ssl_target_name_override": "plantao" });
 const [add, get] = [records.addRecord, records.getRecord].map((call) => promisify(call.bind(records)));
 const bytes = (id) => Buffer.from(id.replaceAll("-", ""), "hex");
 
