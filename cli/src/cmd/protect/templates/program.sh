@@ -300,8 +300,9 @@ save_snapshot() {
         echo "$code" >"$state/status"
     } | tee "$state/said"
     code=$(cat "$state/status")
+    # {{Um banco de dados em uso também causa o código 3, quando o diário dele some durante a leitura.|A database in use also causes exit code 3, when its journal vanishes during the read.}}
+    case $code in 0 | 3) check_databases ;; esac
     [ "$code" = 0 ] || exit "$code"
-    check_databases
     [ -n "$is_complete" ] || {
         echo '{{O snapshot está incompleto; veja acima o que ficou de fora.|The snapshot is incomplete; see above what was left out.}}' >&2
         exit 3
