@@ -39,7 +39,7 @@ pub use channel::{
 };
 pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
-pub use distrust::Distrust;
+pub use distrust::{Distrust, is_unknown_issuer};
 pub use door::{DoorKey, DoorKeyError, certificate_at, certificate_fits};
 pub use gather::Gathered;
 pub use guard::Guarded;

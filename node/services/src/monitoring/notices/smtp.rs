@@ -12,10 +12,10 @@ use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::commands;
 use lettre::transport::smtp::extension::ClientId;
+use plantao_client_core::transport::is_unknown_issuer;
 use plantao_domain::notices::{Mail, Notice, Security};
 use plantao_message::{Phrase, Text, text};
 use plantao_text::notices::{ERASURE_LIST_FILE, whom_to_call};
-use rustls::CertificateError::UnknownIssuer;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -63,9 +63,10 @@ impl Unsent {
 /// Words a fault of the connection, which the mail library reports only in English.
 fn connection_fault(error: &anyhow::Error) -> Option<Text> {
     let fault = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
-    Some(match fault.get_ref().and_then(|inner| inner.downcast_ref()) {
-        Some(rustls::Error::InvalidCertificate(UnknownIssuer)) => Phrase("service-mail-unknown-authority").into(),
-        _ => plantao_message::cause(fault),
+    Some(if is_unknown_issuer(fault) {
+        Phrase("service-mail-unknown-authority").into()
+    } else {
+        plantao_message::cause(fault)
     })
 }
 
