@@ -53,15 +53,31 @@ pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Displa
 /// Adds a translatable text to the metadata. Headers have little room, so a long text is sent in English only.
 fn insert_text(status: &mut Status, key: &'static str, text: &Text) {
     const BYTES_MAX: usize = 1_024;
-    let bytes = v1::Text::from(text).encode_to_vec();
-    if bytes.len() <= BYTES_MAX && !matches!(text, Text::Literal(_)) {
+    if let Some(bytes) = encode_text(text).filter(|bytes| bytes.len() <= BYTES_MAX) {
         status.metadata_mut().insert_bin(key, MetadataValue::from_bytes(&bytes));
     }
 }
 
 /// The text under a key of a status's metadata.
 pub fn text_in(status: &Status, key: &str) -> Option<v1::Text> {
-    v1::Text::decode(status.metadata().get_bin(key)?.to_bytes().ok()?).ok()
+    decode_text(&status.metadata().get_bin(key)?.to_bytes().ok()?)
+}
+
+/// Encodes the ids and values of a text. Returns `None` for a text that is the same in every language.
+pub fn encode_text(text: &Text) -> Option<Vec<u8>> {
+    (!matches!(text, Text::Literal(_))).then(|| v1::Text::from(text).encode_to_vec())
+}
+
+/// Reads the bytes that [`encode_text`] wrote.
+pub fn decode_text(bytes: &[u8]) -> Option<v1::Text> {
+    v1::Text::decode(bytes).ok()
+}
+
+impl crate::admin::v1::Drill {
+    /// Returns why the drill failed or stopped, for a reader of any language.
+    pub fn why(&self) -> Text {
+        received(self.finding_text.as_ref(), &self.finding)
+    }
 }
 
 /// Returns the translatable text that another program sent, or else its English message. Version 0.4.0 sends only the English.

@@ -22,8 +22,8 @@ macro_rules! files {
 }
 
 files! {
-    "words" "audit" "backup" "change" "claim" "cli" "client" "code" "computer" "deadline" "demo" "erasure" "event" "gap"
-    "gateway" "health" "help" "image" "import" "install" "intake" "keys" "lead" "link" "lock" "member" "outbox" "pki"
+    "words" "audit" "backup" "change" "claim" "cli" "client" "code" "computer" "deadline" "demo" "drill" "erasure" "event"
+    "gap" "gateway" "health" "help" "image" "import" "install" "intake" "keys" "lead" "link" "lock" "member" "outbox" "pki"
     "privacy" "process" "quorum" "raft" "relay" "request" "rule" "server" "service" "store" "system" "todo" "undo"
     "upgrade"
 }

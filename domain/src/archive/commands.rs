@@ -3,7 +3,7 @@
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
 use crate::bounds::{hold, ids, times};
 use crate::id::CopyId;
-use crate::level::{LEVEL_3, LEVEL_5, level};
+use crate::level::{LEVEL_3, LEVEL_5, LEVEL_8, level};
 use crate::members::layout::is_removed;
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
@@ -15,7 +15,9 @@ use minicbor::{Decode, Encode};
 /// Longest name of a directory or bucket.
 pub const PLACE_BYTES_MAX: usize = 1024;
 /// Longest finding of a drill: a few sentences.
-pub const FINDING_BYTES_MAX: usize = 600;
+const FINDING_BYTES_MAX: usize = 600;
+/// A finding's message has the same values as its English, and their ids and names.
+const MESSAGE_BYTES_MAX: usize = 3 * FINDING_BYTES_MAX;
 const MEASURES_MAX: usize = 8;
 
 /// Records that an operator updated a backup copy or took it out of use.
@@ -115,20 +117,32 @@ pub struct EndDrill {
     pub result: DrillResult,
 }
 
+impl EndDrill {
+    /// Builds the command. It shortens a long finding, and omits a message that is too long or needs a higher format level.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn new(view: &dyn View, number: u32, mut result: DrillResult) -> Result<Self, ViewFault> {
+        let stores_messages = level(view)? >= LEVEL_8;
+        result.finding.truncate(result.finding.floor_char_boundary(FINDING_BYTES_MAX));
+        result.message = result.message.filter(|message| stores_messages && message.len() <= MESSAGE_BYTES_MAX);
+        Ok(Self { number, result })
+    }
+}
+
 impl Rule for EndDrill {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
     }
 
     fn level(&self) -> u32 {
-        LEVEL_3
+        if self.result.message.is_some() { LEVEL_8 } else { LEVEL_3 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(
-            self.result.finding.len() <= FINDING_BYTES_MAX && self.result.measures.len() <= MEASURES_MAX,
-            Field::Content,
-        )
+        let DrillResult { finding, measures, message, .. } = &self.result;
+        hold(finding.len() <= FINDING_BYTES_MAX && measures.len() <= MEASURES_MAX, Field::Content)?;
+        hold(message.as_ref().is_none_or(|message| message.len() <= MESSAGE_BYTES_MAX), Field::Content)
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {

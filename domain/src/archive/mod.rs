@@ -9,7 +9,7 @@ mod restore;
 mod restored;
 pub(crate) mod rows;
 
-pub use commands::{BeginDrill, EndDrill, FINDING_BYTES_MAX, NoteCopy, PLACE_BYTES_MAX};
+pub use commands::{BeginDrill, EndDrill, NoteCopy, PLACE_BYTES_MAX};
 pub use given_up::{GIVEN_UP_MAX, GiveUpChunks, give_up};
 pub use image_wait::{EndImageWait, begin_image_wait, without_image_wait};
 pub use report::{COPY_NAME_BYTES_MAX, Check, CopyEvent, ReportCopy, Trial, records_checks};

@@ -13,6 +13,7 @@ use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, prefix, read};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::Module;
 use crate::view::{Order, View, ViewFault};
+use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
 /// Allows two disks for each of 50 units.
@@ -269,7 +270,7 @@ pub struct Measure {
 pub struct DrillResult {
     #[n(0)]
     pub verdict: Verdict,
-    /// Why the drill failed or stopped.
+    /// Why the drill failed or stopped, in English.
     #[n(1)]
     pub finding: String,
     /// The goal for each `rpo_ms`.
@@ -281,6 +282,9 @@ pub struct DrillResult {
     /// Empty if the drill failed or stopped.
     #[n(4)]
     pub measures: Vec<Measure>,
+    /// The finding as an encoded message id and values, for readers of other languages. Needs format level 8.
+    #[n(5)]
+    pub message: Option<ByteVec>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

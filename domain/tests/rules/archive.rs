@@ -17,7 +17,7 @@ fn note_copy(n: u8, place: Option<&str>) -> Command {
     Command::NoteCopy(NoteCopy { copy: CopyId::from_bytes(id(0x1c, n)), content })
 }
 
-fn end(number: u32, verdict: Verdict) -> Command {
+fn result(verdict: Verdict) -> DrillResult {
     let measure = Measure {
         module: audit::Module::Agenda,
         restored: 1,
@@ -27,9 +27,12 @@ fn end(number: u32, verdict: Verdict) -> Command {
         rto_ms: 5,
         is_estimated: true,
     };
-    let result =
-        DrillResult { verdict, finding: "tarde".into(), rpo_goal_ms: 6, rto_goal_ms: 7, measures: vec![measure] };
-    Command::EndDrill(EndDrill { number, result })
+    let (finding, measures) = ("tarde".into(), vec![measure]);
+    DrillResult { verdict, finding, rpo_goal_ms: 6, rto_goal_ms: 7, measures, message: None }
+}
+
+fn end(number: u32, verdict: Verdict) -> Command {
+    Command::EndDrill(EndDrill { number, result: result(verdict) })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
@@ -48,6 +51,26 @@ fn one_drill_runs_at_a_time_and_its_first_result_stays() {
     assert_eq!(world.send(BEGIN), confirmed(2, true));
     world.now += DRILL_MS_MAX + HOUR;
     assert_eq!(world.send(BEGIN), confirmed(3, true), "the node of the second one burned");
+}
+
+#[test]
+fn drill_ends_with_any_finding_and_keeps_its_message_from_level_8() {
+    for (level, bytes, is_kept) in [(7, 100, false), (8, 100, true), (8, 5_000, false)] {
+        let mut world = World::begun_at(level);
+        assert_eq!(world.send(BEGIN), confirmed(1, true));
+        let (finding, message) = ("é".repeat(bytes), Some(vec![1; bytes].into()));
+        let result = DrillResult { finding, message, ..result(Verdict::Failed) };
+        if !is_kept {
+            assert_ne!(
+                world.send(Command::EndDrill(EndDrill { number: 1, result: result.clone() })),
+                confirmed(1, true)
+            );
+        }
+        let end = EndDrill::new(&world.rows, 1, result).unwrap();
+        assert_eq!(world.send(Command::EndDrill(end)), confirmed(1, true));
+        let (_, stored) = rows::drill(&world.rows, 1).unwrap().unwrap().end.unwrap();
+        assert_eq!(stored.message.is_some(), is_kept);
+    }
 }
 
 #[test]

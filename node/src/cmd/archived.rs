@@ -64,7 +64,7 @@ impl ArchiveArguments {
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| is_later) {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             let paper = sources.newest_paper();
-            sources.note_loss([text!("server-changes-from", from, until, paper).to_string()]);
+            sources.note_loss([text!("server-changes-from", from, until, paper)]);
             // Report the loss here, because the replay would only say that the archive lacks the requested time.
             if self.at.is_some() {
                 sources.check_loss()?;

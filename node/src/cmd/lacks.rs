@@ -7,7 +7,7 @@ use anyhow::Result;
 use plantao_client::archive::chunk_path;
 use plantao_domain::rows::{self, ImageRow, prefix};
 use plantao_domain::{ChunkId, ImageId, View};
-use plantao_message::text;
+use plantao_message::{Text, text};
 use plantao_node_data::archive::{Replayed, Sources, chunks_of_image};
 use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
@@ -52,9 +52,8 @@ impl ChunkScan {
                 continue;
             }
             let lost = walked.offer(view, chunks_of_image(view, &row)?, take)?;
-            sources.note_loss(
-                lost.iter().map(|chunk| text!("server-of-image", chunk = chunk_path(chunk.as_bytes()), id).to_string()),
-            );
+            sources
+                .note_loss(lost.iter().map(|chunk| text!("server-of-image", chunk = chunk_path(chunk.as_bytes()), id)));
             walked.lost_chunks.extend(lost);
             walked.bytes += row.bytes;
             progress.show(text!("server-images-of-mib", bytes = walked.bytes >> 20, total = total >> 20));
@@ -80,7 +79,7 @@ impl ChunkScan {
 /// The losses and damage that a command must report about a copy.
 pub(super) struct Lacks {
     /// Empty unless the operator accepts the loss.
-    lost: Vec<String>,
+    lost: Vec<Text>,
     damaged: Vec<String>,
     lost_keys: u64,
     given_up: u64,
@@ -124,7 +123,7 @@ impl Lacks {
     pub(super) fn add_to(&self, report: &mut Value) {
         self.warn_of_files();
         let outboxes = self.outboxes.iter().map(|(place, requests)| json!({ "place": place, "requests": requests }));
-        (report["damaged"], report["lost"]) = (json!(self.damaged), json!(self.lost));
+        (report["damaged"], report["lost"]) = (json!(self.damaged), self.lost.iter().map(Text::english).collect());
         (report["files_given_up"], report["outboxes"]) = (self.given_up.into(), outboxes.collect());
     }
 

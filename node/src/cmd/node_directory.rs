@@ -4,7 +4,7 @@
 use crate::cmd::ownership::OwnershipGuard;
 use anyhow::Context;
 use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_app::app::{owner, storage_key};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
@@ -36,7 +36,7 @@ pub(super) struct Tail {
     /// The number of entries after the last one that is known to be committed.
     pub(super) uncertain: u64,
     /// A message that describes the committed entries which the log lacks.
-    pub(super) gap: Option<String>,
+    pub(super) gap: Option<Text>,
 }
 
 /// How much of the log is applied on top of the rows.
@@ -94,7 +94,7 @@ impl NodeDirectory {
             next += 1;
         }
         let gap = (next < log.committed_end)
-            .then(|| text!("server-entries-to-of-log", next, committed_end = log.committed_end - 1).to_string());
+            .then(|| text!("server-entries-to-of-log", next, committed_end = log.committed_end - 1));
         Ok((view, Tail { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
     }
 }

@@ -22,9 +22,7 @@ pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, wal
             for file in files {
                 let lost = walked.offer(view, chunks_of_upload(view, file.upload)?, take)?;
                 if !lost.is_empty() && file.number < copied_below {
-                    sources.note_loss([
-                        text!("server-of-backups", file = path(file.file), name = computer.name).to_string()
-                    ]);
+                    sources.note_loss([text!("server-of-backups", file = path(file.file), name = computer.name)]);
                     walked.lost_chunks.extend(lost);
                 } else if !lost.is_empty() {
                     walked.unfinished += 1;

@@ -55,7 +55,7 @@ impl Opened {
             let (cluster, scratch) = (sources.cluster(), tempfile::tempdir().unwrap());
             let state = scratch_state(scratch.path(), cluster).unwrap();
             replay(&sources, None, &*state, &|_| ()).unwrap();
-            assert_eq!(sources.check_loss().unwrap(), [""; 0]);
+            assert_eq!(sources.check_loss().unwrap(), []);
             let (root, number) =
                 (RootKey::from_bytes(&sources.root().to_bytes()), rows::cluster(&state).unwrap().unwrap().epoch);
             let epoch = root.unwrap_epoch(cluster, number, &rows::epoch_key(&state, number).unwrap().unwrap()).unwrap();

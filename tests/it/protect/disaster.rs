@@ -37,8 +37,8 @@ async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost()
     assert!(measure["compared"].as_u64() > Some(0) && measure["restored"] == measure["live"], "{drill}");
     // The image has two whole chunks, and the packs have at least five.
     clinic.output(0, "find podre/chunks -type f -size +1000k | head -n 3 | xargs rm");
-    // The cluster stores a finding in English, and only those without values are translated.
-    clinic.says(9, "plantao drill run ransomware --from podre", "backups of servidor");
+    clinic.says(9, "plantao drill run ransomware --from podre", "backups de servidor");
+    clinic.says(0, "plantao drill list --lang en", "backups of servidor");
 
     let watch =
         wire::ChangeComputerRequest { name: computer.name.clone(), every_ms: Some(1_000), ..Default::default() };

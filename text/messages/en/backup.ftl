@@ -138,5 +138,3 @@ backup-timeline =
        *[no] the original cluster
     }; last change at { $last_change }
 
-# The cluster stores the finding of a drill in English, so a stored finding is the key here.
-backup-drill-finding = { $finding }

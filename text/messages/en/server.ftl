@@ -125,6 +125,7 @@ server-entries-to = entries { $purged } to { TIME($last) }
 server-not-node-directory = this is not a node's directory
 server-directory-in-use-stop-node-first = the directory is in use: stop the node first
 server-missing-or-damaged = missing or damaged: { $damaged }
+server-image = image { $image }
 server-intact-files = { $files } intact files
 server-cluster-not-recorded-country = the cluster has not recorded the country
 server-node-running = the node is running, but your operator access was not set up

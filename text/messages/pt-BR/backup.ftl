@@ -138,20 +138,3 @@ backup-timeline =
        *[no] o cluster original
     }; última alteração em { $last_change }
 
-# The cluster stores the finding of a drill in English, so a stored finding is the key here.
-backup-drill-finding =
-    { KEY($finding) ->
-        [the-sandbox-was-killed] o processo do simulado foi encerrado
-        [no-other-node-offers-an-archive] nenhum outro nó entregou seu backup
-        [the-files-of-the-backup-stopped-arriving] os arquivos do backup pararam de chegar
-        [the-restored-audit-trail-differs-from-that-of-the-cluster] a auditoria restaurada é diferente da auditoria do cluster
-        [the-images-of-the-last-restore-are-still-on-the-backup] as imagens da última restauração ainda estão no backup
-        [the-node-stopped-during-the-drill] o nó parou durante o simulado
-        [the-restore-did-not-end-within-three-hours] a restauração não terminou em três horas
-        [the-restore-did-not-notice-the-damaged-file] a restauração não percebeu o arquivo danificado
-        [no-leader-answered-for-the-comparison] nenhum líder respondeu na hora de comparar
-        [the-clinic-needs-the-disk-space] a clínica precisa do espaço em disco
-        [the-clinic-needs-the-memory] a clínica precisa da memória
-        [a-restored-document-or-image-differs-from-that-of-the-cluster] um documento ou uma imagem voltou diferente do que está no cluster
-       *[other] { $finding }
-    }

@@ -125,6 +125,7 @@ server-entries-to = alterações { $purged } a { TIME($last) }
 server-not-node-directory = este não é o diretório de um nó
 server-directory-in-use-stop-node-first = o diretório está em uso: pare o nó antes
 server-missing-or-damaged = ausente ou danificado: { $damaged }
+server-image = imagem { $image }
 server-intact-files = { $files } arquivos íntegros
 server-cluster-not-recorded-country = o cluster não registrou o país
 server-node-running = o nó funciona, mas o seu acesso de operador não foi criado

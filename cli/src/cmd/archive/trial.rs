@@ -34,8 +34,8 @@ impl Trial {
         match node.restore_on_trial(place, &fed.catalog).await {
             Ok(drill) => match drill.verdict() {
                 DrillVerdict::Passed | DrillVerdict::GoalMissed => Ok(Self::Passed),
-                DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.finding }),
-                _ => Ok(Self::Postponed(say!(lang, "backup-drill-finding", finding = drill.finding))),
+                DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.why() }),
+                _ => Ok(Self::Postponed(lang.say(drill.why()))),
             },
             Err(Error::Node(error)) => {
                 Ok(Self::Postponed(told(&Failure::from(error), lang, &Subject::default()).trim_end().to_owned()))

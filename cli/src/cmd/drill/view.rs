@@ -25,7 +25,7 @@ fn verdict(drill: &Drill) -> (&'static str, Phrase, Tone) {
 }
 
 fn finding(lang: Lang, drill: &Drill) -> Option<String> {
-    (!drill.finding.is_empty()).then(|| say!(lang, "backup-drill-finding", finding = drill.finding))
+    (!drill.finding.is_empty()).then(|| lang.say(drill.why()))
 }
 
 /// Returns the RPO and RTO cells: the worst of `measures`, marked if it misses its goal.
@@ -181,6 +181,7 @@ pub(crate) mod samples {
             ended_ms: MOMENT + 9_000,
             verdict: DrillVerdict::GoalMissed.into(),
             finding: String::new(),
+            finding_text: None,
             rpo_goal_ms: 900_000,
             rto_goal_ms: 900_000,
             measures: [
@@ -192,8 +193,9 @@ pub(crate) mod samples {
             .map(measure)
             .into(),
         };
-        let (verdict, finding) = (DrillVerdict::Stopped.into(), "the clinic needs the memory".into());
-        [late.clone(), Drill { number: 11, verdict, finding, measures: Vec::new(), ..late }]
+        let (verdict, why) = (DrillVerdict::Stopped.into(), text!("drill-needs-memory"));
+        let (finding, finding_text) = (why.english(), Some((&why).into()));
+        [late.clone(), Drill { number: 11, verdict, finding, finding_text, measures: Vec::new(), ..late }]
     }
 
     pub(crate) fn late(lang: Lang) -> Report {

@@ -12,7 +12,7 @@
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
 
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 
 mod bucket;
 mod bucket_warning;
@@ -94,7 +94,7 @@ pub enum Error {
     #[error("{finding}")]
     TrialFailed {
         /// The reason that the drill gives.
-        finding: String,
+        finding: Text,
     },
     /// The place holds files of another cluster. Files of two clusters are never mixed.
     #[error("{}", text!("client-archive-foreign", place))]

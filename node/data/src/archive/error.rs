@@ -72,9 +72,8 @@ pub enum ReadError {
         periods: Vec<Period>,
     },
     /// Files are damaged in every copy, or need a newer recovery key.
-    #[error(
-        "{}", text!("request-read-loss", value = _0.join("\n  ")))]
-    Loss(Vec<String>),
+    #[error("{}", text!("request-read-loss", value = lines(_0)))]
+    Loss(Vec<Text>),
     /// No snapshot is intact, so no state can be rebuilt.
     #[error("{}", text!("request-read-no-snapshot", value = _0.join("\n  ")))]
     NoSnapshot(Vec<String>),
@@ -114,6 +113,10 @@ impl ReadError {
 
 fn time(ms: i64) -> String {
     format_rfc3339(ms).unwrap_or_default()
+}
+
+fn lines(items: &[Text]) -> Text {
+    Text::Joined(items.iter().flat_map(|item| [Text::Literal("\n  ".to_owned()), item.clone()]).skip(1).collect())
 }
 
 fn list(periods: &[Period]) -> Text {

@@ -84,7 +84,8 @@ pub fn replay(
     if !replay.apply_log(catalogs, last)? {
         let index = store.meta().applied.unwrap_or_default().index;
         let time = plantao_client_core::time::format_rfc3339(store.meta().last_time).unwrap_or_default();
-        sources.note_loss(replay.unreadable.drain(..).chain([text!("request-changes-after", time, index).to_string()]));
+        sources.note_loss(replay.unreadable.drain(..));
+        sources.note_loss([text!("request-changes-after", time, index)]);
     }
     let (meta, (erased, lost_keys)) = (store.meta(), replay.put_keys_back(catalogs)?);
     let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
@@ -250,9 +251,8 @@ impl Replay<'_> {
         let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
         let found = keys.put_back(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
         if found.lost > 0 {
-            sources.note_loss(
-                keys.unreadable.into_iter().chain([text!("request-keys-of-patients", lost = found.lost).to_string()]),
-            );
+            sources.note_loss(keys.unreadable);
+            sources.note_loss([text!("request-keys-of-patients", lost = found.lost)]);
         }
         let mut rows = Overlay::new(self.store);
         rows.write(found.changes);

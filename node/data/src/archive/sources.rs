@@ -13,9 +13,11 @@ use plantao_client_core::archive::{
     chunk_path, parse_chunk_path, sha256,
 };
 use plantao_domain::{Changes, ChunkId, ClusterId, CopyId};
+use plantao_message::Text;
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_node_store::crypto::{RecoveryPhrase, RootKey, Slot, chunk_id};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::runtime::Handle;
 
@@ -56,7 +58,8 @@ pub struct Sources {
 #[derive(Default)]
 struct Findings {
     damaged: BTreeSet<String>,
-    lost: BTreeSet<String>,
+    /// The lost items, keyed by their English, which sorts them and removes repetitions.
+    lost: BTreeMap<String, Text>,
 }
 
 impl Sources {
@@ -256,16 +259,16 @@ impl Sources {
     }
 
     /// Records items that the restore needs and that no copy has.
-    pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
-        self.findings().lost.extend(lost);
+    pub fn note_loss(&self, lost: impl IntoIterator<Item = impl Display>) {
+        self.findings().lost.extend(lost.into_iter().map(|item| Text::of(&item)).map(|item| (item.english(), item)));
     }
 
     /// Returns the items that were recorded as lost so far.
     ///
     /// # Errors
     /// Something was lost, and the caller does not accept a loss.
-    pub fn check_loss(&self) -> Result<Vec<String>, ReadError> {
-        let lost: Vec<String> = self.findings().lost.iter().cloned().collect();
+    pub fn check_loss(&self) -> Result<Vec<Text>, ReadError> {
+        let lost = Vec::from_iter(self.findings().lost.values().cloned());
         if lost.is_empty() || self.loss == Loss::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
     }
 
@@ -425,7 +428,7 @@ impl Findings {
         let lists = catalogs.iter().flat_map(|one| one.lost_lists.iter().map(|path| (one.head.until_ms, path.clone())));
         let mut findings = Self::default();
         for (until_ms, path) in heads.chain(lists) {
-            findings.lost.extend((Some(until_ms) > whole_ms).then(|| path.clone()));
+            findings.lost.extend((Some(until_ms) > whole_ms).then(|| (path.clone(), Text::of(&path))));
             findings.damaged.insert(path);
         }
         findings

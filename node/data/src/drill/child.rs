@@ -2,13 +2,15 @@
 //!
 //! ```text
 //! stdin:  root key[36] | Order as a line of JSON | stays open; the child ends with it
-//! stdout: Findings or a sentence, as JSON
+//! stdout: Findings or a Failure, as JSON
 //! ```
 
 use super::DrillError;
 use super::samples::Samples;
+use plantao_message::{Phrase, Text};
 use plantao_node_store::crypto::Keyring;
 use plantao_node_store::storage::scan::Counts;
+use plantao_proto::refusal::{decode_text, encode_text, received};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -63,6 +65,19 @@ pub struct Findings {
     pub image_bytes: u64,
 }
 
+/// The reason why the sandbox could not restore the data.
+#[derive(Serialize, Deserialize)]
+pub struct Failure {
+    english: String,
+    message: Option<Vec<u8>>,
+}
+
+impl From<Text> for Failure {
+    fn from(reason: Text) -> Self {
+        Self { english: reason.english(), message: encode_text(&reason) }
+    }
+}
+
 /// Runs the sandbox. The child process stays in `slot`, so that a caller who drops this future can wait for it to exit.
 pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Child>) -> Result<Findings, DrillError> {
     // `/proc/self/exe` is the running program, even if a package upgrade has replaced its file.
@@ -74,8 +89,11 @@ pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Chil
     stdin.write_all((serde_json::to_string(order)? + "\n").as_bytes()).await?;
     let mut answer = Vec::new();
     stdout.read_to_end(&mut answer).await?;
-    match serde_json::from_slice::<Result<Findings, String>>(&answer) {
-        Ok(answer) => answer.map_err(DrillError::Failed),
-        Err(_) => Err(DrillError::Stopped("the sandbox was killed")),
+    match serde_json::from_slice::<Result<Findings, Failure>>(&answer) {
+        Ok(Ok(findings)) => Ok(findings),
+        Ok(Err(Failure { english, message })) => {
+            Err(DrillError::Failed(received(message.as_deref().and_then(decode_text).as_ref(), english)))
+        }
+        Err(_) => Err(DrillError::Stopped(Phrase("drill-sandbox-killed"))),
     }
 }

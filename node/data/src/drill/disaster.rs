@@ -14,6 +14,7 @@ use crate::archive::{ArchivePeers, ArchiveSender};
 use plantao_client_core::archive::{self, Catalog, FileKind, Files, Place, chunk_path};
 use plantao_domain::ChunkId;
 use plantao_domain::archive::Scenario;
+use plantao_message::Phrase;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -63,7 +64,7 @@ impl Disaster<'_> {
         match scenario {
             Scenario::StorageFailure => {
                 let other = self.peers.another_archive().await;
-                let (catalog, from) = other.ok_or(DrillError::Stopped("no other node offers an archive"))?;
+                let (catalog, from) = other.ok_or(DrillError::Stopped(Phrase("drill-no-other-archive")))?;
                 self.fetch_newest(&catalog, &from).await?;
                 Ok(vec![stage])
             }

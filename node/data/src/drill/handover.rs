@@ -2,6 +2,7 @@
 
 use super::DrillError;
 use plantao_client_core::archive::{FILE_BYTES_MAX, Place, is_read_by_a_restore, parse_chunk_path};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{RestoreOnTrialRequest, RestoreOnTrialResponse};
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -10,7 +11,7 @@ use tonic::Streaming;
 
 /// A slow disk may take this long for one piece.
 const PIECE_TIME_MAX: Duration = Duration::from_secs(150);
-const CUT_SHORT: DrillError = DrillError::Stopped("the files of the backup stopped arriving");
+const CUT_SHORT: DrillError = DrillError::Stopped(Phrase("drill-files-stopped"));
 
 /// Both directions of the streaming call, which stays open until this value is dropped.
 pub struct Handover {

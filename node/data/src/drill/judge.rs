@@ -7,6 +7,7 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::privacy::Stage;
 use plantao_domain::rows::{self, AuditFrom};
 use plantao_domain::{ClusterTime, View, ViewFault, codec, computers, digest};
+use plantao_message::{Phrase, text};
 use plantao_node_store::storage::scan::Counts;
 use std::collections::BTreeMap;
 
@@ -25,10 +26,10 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     let (sequence, restored_digest) = found.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
     if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
-        return Err(DrillError::Failed("the restored audit trail differs from that of the cluster".to_owned()));
+        return Err(DrillError::Failed(Phrase("drill-trail-differs").into()));
     }
     if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
-        return Err(DrillError::Failed("the images of the last restore are still on the backup".to_owned()));
+        return Err(DrillError::Failed(Phrase("drill-images-not-restored").into()));
     }
     // The counts are read first, so that every change they include is in the audit trail.
     let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
@@ -50,7 +51,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
         if !is_erasing && (restored > live || restored < live && missed.is_none()) {
-            return Err(DrillError::Failed(format!("{restored} items came back where the cluster has {live}")));
+            return Err(DrillError::Failed(text!("drill-counts-differ", restored, live)));
         }
         measures.push(Measure {
             module,

@@ -17,7 +17,7 @@ mod samples;
 mod schedule;
 mod settings;
 
-pub use child::{Findings, Order, Served};
+pub use child::{Failure, Findings, Order, Served};
 pub use handover::Handover;
 pub use judge::backup_files;
 pub use report::{module_name, signed_report};
@@ -26,17 +26,19 @@ pub use samples::{BackupSample, Sample, Samples};
 pub use schedule::{DRILLS_READ_MAX, Record};
 pub use settings::DrillSettings;
 
+use plantao_message::{Phrase, Text};
+
 /// Why a drill has no measurements, for the operator.
 #[derive(Debug)]
 enum DrillError {
     /// The restore would not have recovered the data.
-    Failed(String),
+    Failed(Text),
     /// The drill was interrupted, so it proves nothing about the archive.
-    Stopped(&'static str),
+    Stopped(Phrase),
 }
 
 impl<E: std::error::Error + 'static> From<E> for DrillError {
     fn from(error: E) -> Self {
-        Self::Failed(plantao_message::chain(&error).english())
+        Self::Failed(plantao_message::chain(&error))
     }
 }

@@ -10,15 +10,15 @@ use crate::archive::{ArchivePeers, ArchiveSender, State};
 use crate::images::Images;
 use crate::requests::{Error, Plaintext, Requests};
 use plantao_client_core::archive::Place;
-use plantao_domain::archive::{
-    BeginDrill, DRILL_MS_MAX, DrillResult, EndDrill, FINDING_BYTES_MAX, Measure, Scenario, Verdict,
-};
+use plantao_domain::archive::{BeginDrill, DRILL_MS_MAX, DrillResult, EndDrill, Measure, Scenario, Verdict};
 use plantao_domain::{Actor, ChunkId, Command, rows};
+use plantao_message::{Phrase, Text};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::storage::fs::{DataDir, create_dir_durably};
+use plantao_proto::refusal::encode_text;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -151,7 +151,7 @@ impl Drills {
             if let Some(begun) = begun {
                 self.record(begun.number, self.guarded(begun).await).await;
             } else if let Some(open) = last.filter(|last| last.end.is_none() && last.node == self.requests().node()) {
-                self.record(open.number, Err(DrillError::Stopped("the node stopped during the drill"))).await;
+                self.record(open.number, Err(DrillError::Stopped(Phrase("drill-node-stopped")))).await;
             } else {
                 self.start_due().await;
             }
@@ -197,7 +197,7 @@ impl Drills {
         let measures = tokio::select! {
             measures = self.rehearse(begun, &mut child) => measures,
             why = self.shortage() => Err(DrillError::Stopped(why)),
-            () = sleep(TIME_MAX) => Err(DrillError::Failed("the restore did not end within three hours".to_owned())),
+            () = sleep(TIME_MAX) => Err(DrillError::Failed(Phrase("drill-timed-out").into())),
         };
         if let Some(mut child) = child {
             // An error means that the child process has already exited.
@@ -240,24 +240,24 @@ impl Drills {
             Order { directory, places, samples, has_all_images, is_handed_over, undoes_a_day, erased, is_rotated };
         let found = child::run(&order, requests.keyring(), child).await?;
         if scenario == Scenario::Corruption && found.damaged_files == 0 {
-            return Err(DrillError::Failed("the restore did not notice the damaged file".to_owned()));
+            return Err(DrillError::Failed(Phrase("drill-damage-unnoticed").into()));
         }
         // Another node's archive may be ahead of this node.
-        requests.up_to_date().await.map_err(|_| DrillError::Stopped("no leader answered for the comparison"))?;
+        requests.up_to_date().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
         blocking(move || judge::measures(requests.state(), &found, &watch)).await?
     }
 
     /// Completes when disk space or memory runs short, and returns the reason.
-    async fn shortage(&self) -> &'static str {
+    async fn shortage(&self) -> Phrase {
         loop {
             let directory = self.0.data.root().to_owned();
             let (disk, memory) =
                 blocking(move || (free_bytes(&directory), memory::free_percent())).await.unwrap_or_default();
             if disk.is_some_and(|free| free < self.0.free_bytes_min) {
-                return "the clinic needs the disk space";
+                return Phrase("drill-needs-disk-space");
             }
             if memory.is_some_and(|percent| percent < MEMORY_PERCENT_MIN) {
-                return "the clinic needs the memory";
+                return Phrase("drill-needs-memory");
             }
             sleep(GUARD_EVERY).await;
         }
@@ -276,16 +276,20 @@ impl Drills {
     async fn record(&self, number: u32, measures: Result<Vec<Measure>, DrillError>) {
         let (rpo_goal_ms, rto_goal_ms) = (millis(self.0.settings.rpo_goal), millis(self.0.settings.rto_goal));
         let meets_goals = |one: &Measure| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
-        let (verdict, mut finding, measures) = match measures {
-            Ok(measures) if measures.iter().all(meets_goals) => (Verdict::Passed, String::new(), measures),
-            Ok(measures) => (Verdict::GoalMissed, String::new(), measures),
+        let (verdict, why, measures) = match measures {
+            Ok(measures) if measures.iter().all(meets_goals) => (Verdict::Passed, Text::default(), measures),
+            Ok(measures) => (Verdict::GoalMissed, Text::default(), measures),
             Err(DrillError::Failed(why)) => (Verdict::Failed, why, Vec::new()),
-            Err(DrillError::Stopped(why)) => (Verdict::Stopped, why.to_owned(), Vec::new()),
+            Err(DrillError::Stopped(why)) => (Verdict::Stopped, why.into(), Vec::new()),
         };
-        finding.truncate(finding.floor_char_boundary(FINDING_BYTES_MAX));
+        let (finding, message) = (why.english(), encode_text(&why).map(Into::into));
         info!(number, ?verdict, finding, "a drill ended");
-        let end = EndDrill { number, result: DrillResult { verdict, finding, rpo_goal_ms, rto_goal_ms, measures } };
-        while self.requests().propose_once(self.0.node, Command::EndDrill(end.clone())).await.is_err() {
+        let result = DrillResult { verdict, finding, rpo_goal_ms, rto_goal_ms, measures, message };
+        let propose = async || {
+            let end = EndDrill::new(self.requests().state(), number, result.clone())?;
+            self.requests().propose_once(self.0.node, Command::EndDrill(end)).await
+        };
+        while propose().await.is_err() {
             sleep(LOOK_EVERY).await;
         }
     }

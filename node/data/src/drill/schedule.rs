@@ -83,6 +83,7 @@ mod tests {
                     rpo_goal_ms: 0,
                     rto_goal_ms: 0,
                     measures: Vec::new(),
+                    message: None,
                 };
                 let end = Some((now, result));
                 drills.insert(

@@ -31,11 +31,8 @@ pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: 
         teller.detail(&say!(lang, "demo-restored", restored, live, what = name, rpo, rto));
     }
     let is_passed = drill.verdict() == DrillVerdict::Passed;
-    let said = if is_passed {
-        say!(lang, "demo-drill-passed")
-    } else {
-        say!(lang, "demo-drill-failed", why = teller.reason(&drill.finding))
-    };
+    let said =
+        if is_passed { say!(lang, "demo-drill-passed") } else { say!(lang, "demo-drill-failed", why = drill.why()) };
     teller.detail(&said);
     figures.claim("drill", is_passed, said);
     Ok(())

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::computers::{FileKind, first_key_number, rows, snapshots};
 use plantao_domain::rows::PAGE_ROWS_MAX;
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_data::requests::Plaintext;
 use std::fs;
 use std::io::Write as _;
@@ -17,7 +17,7 @@ use std::path::Path;
 
 /// Writes the repository, and returns the files that lack a chunk. Skips locks and deleted files; an earlier `--at` has the
 /// latter.
-pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: &Path) -> Result<Vec<String>> {
+pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: &Path) -> Result<Vec<Text>> {
     let Some(computer) = rows::computer(plain.view(), name)? else {
         bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
     };
@@ -32,7 +32,7 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: 
             after = Some(last.sha256);
             for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
                 let Some(bytes) = repositories::read(plain, &computer, (*file, row), chunks)? else {
-                    incomplete.push(text!("server-of-backups", file = repositories::path(*file), name).to_string());
+                    incomplete.push(text!("server-of-backups", file = repositories::path(*file), name));
                     continue;
                 };
                 let path = repository.join(repositories::path(*file));

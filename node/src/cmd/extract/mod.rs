@@ -22,7 +22,7 @@ use anyhow::{Context, ensure};
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_domain::{ChunkId, ClusterId, ClusterTime, Overlay, View, privacy, rows};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_data::archive::{Erasures, ReadError, replay, scratch_state};
 use plantao_node_data::requests::Plaintext;
@@ -143,7 +143,7 @@ impl Extract {
     }
 
     /// Writes the extract, and returns the images that lack a chunk.
-    fn write(&self, view: &dyn View, source: Source<'_>) -> anyhow::Result<Vec<String>> {
+    fn write(&self, view: &dyn View, source: Source<'_>) -> anyhow::Result<Vec<Text>> {
         let Source { cluster, root, until, chunks } = source;
         let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
         keyring.unseal(root)?;
@@ -187,10 +187,10 @@ impl Extract {
         if !given_up.is_empty() {
             writeln!(out, "{}", text!("server-files-missing", count = given_up.len()))?;
         }
-        Ok(lost.iter().map(|(image, _)| format!("image {image}")).collect())
+        Ok(lost.iter().map(|(image, _)| text!("server-image", image)).collect())
     }
 
-    fn report_loss(&self, lost: Vec<String>) -> anyhow::Result<()> {
+    fn report_loss(&self, lost: Vec<Text>) -> anyhow::Result<()> {
         ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
         Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout(), "{}", text!("server-lost", what)))?)
     }

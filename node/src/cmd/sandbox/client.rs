@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 use std::ops::Range;
 
 const READ: Option<v1::ReadOptions> = Some(LINEARIZABLE);
-const DIFFERS: &str = "a restored document or image differs from that of the cluster";
+const DIFFERS: Phrase = Phrase("drill-sample-differs");
 
 fn wire(id: &[u8; 16]) -> Bytes {
     Bytes::copy_from_slice(id)

@@ -15,10 +15,10 @@ use plantao_domain::command::AppointmentState;
 use plantao_domain::computers::{self, Arrival};
 use plantao_domain::rows::{self, AppointmentRow, AuditPlace, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_app::app::{App, Platform};
 use plantao_node_data::archive::{ReadError, Secret, Sources};
-use plantao_node_data::drill::{BackupSample, Findings, Order, Samples, Served, backup_files};
+use plantao_node_data::drill::{BackupSample, Failure, Findings, Order, Samples, Served, backup_files};
 use plantao_node_data::requests::Plaintext;
 use plantao_node_store::crypto::RootKey;
 use plantao_node_store::crypto::keys::KEY_BYTES;
@@ -45,15 +45,25 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
         let _ = std::io::stdin().read_exact(&mut [0]);
         std::process::exit(super::exit::FAILED.into());
     });
-    let answer = rehearse(order, RootKey::from_bytes(&root), runtime).map_err(|error| match error.downcast_ref() {
-        Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => text!("server-missing-or-damaged", damaged = lost.join(", ")).to_string(),
-        Some(ReadError::Foreign { .. }) if is_rotated => {
-            "this copy belongs to another cluster, or has had no backup since the key rotation and needs the former recovery key"
-                .to_owned()
-        }
-        _ => format!("{error:#}"),
-    });
+    let answer = rehearse(order, RootKey::from_bytes(&root), runtime);
+    let answer = answer.map_err(|error| Failure::from(finding(&error, is_rotated)));
     Ok(serde_json::to_writer(std::io::stdout(), &answer)?)
+}
+
+/// Words a failed restore without its advice, which names flags of `plantaod restore`.
+fn finding(error: &anyhow::Error, is_rotated: bool) -> Text {
+    match error.downcast_ref() {
+        Some(ReadError::Loss(lost)) => missing(lost),
+        Some(ReadError::NoSnapshot(damaged)) => missing(damaged),
+        Some(ReadError::Foreign { .. }) if is_rotated => Phrase("drill-foreign-or-rotated").into(),
+        _ => Text::of(&format_args!("{error:#}")),
+    }
+}
+
+/// Names only the first files, because the cluster stores a finding of a few lines.
+fn missing(files: &[impl std::fmt::Display]) -> Text {
+    let named = Vec::from_iter(files.iter().take(3));
+    text!("drill-missing-or-damaged", named, more = files.len() - named.len())
 }
 
 fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result<Findings> {

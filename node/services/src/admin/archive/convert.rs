@@ -15,6 +15,7 @@ use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
 use plantao_node_data::images::keeping::{ImagesReport, MissingChunks, MissingFrom};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::decode_text;
 
 /// A leader that is silent for this long counts as lost. No election takes longer.
 const LEADER_SILENCE_MAX: std::time::Duration = std::time::Duration::from_secs(10);
@@ -324,6 +325,7 @@ fn drill(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
         rto_goal_ms: result.rto_goal_ms,
         measures: measures.collect(),
         finding: result.finding,
+        finding_text: result.message.and_then(|message| decode_text(&message)),
         ..begun
     }
 }
