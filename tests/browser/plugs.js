@@ -1,10 +1,10 @@
 // The figure of docs/performance.md: from a pulled plug to the next confirmed booking in the same tab. Every other plug is the
-// leader's. A note and a photograph then make the same switch in Firefox.
+// leader's, and half of them are those of the gateway's serving unit. A note and a photograph then make the same switch in Firefox.
 
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { browser, require, sees, submit, trust } from "./chromium.js";
-import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, until, within } from "./clinic.js";
+import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
 import { AT_THE_DOOR, lead, powerOn, pullPlug, ready, returned } from "./computer.js";
 
 const PLUGS = process.env.PLANTAO_FULL_SIZE ? 20 : 2;
@@ -20,8 +20,15 @@ assert.equal((await eduardo.get(`/prontuario?paciente=${patient}`)).status, 200)
 const desk = await (await browser.newContext()).newPage();
 await desk.goto(`${origin("centro")}/entrar`);
 await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
+/** The gateway leaves a serving unit whose web app has not reported for some seconds. */
+async function makeCentroServe() {
+  process.kill(world.pages.jardins, "SIGSTOP");
+  await desk.waitForTimeout(6_000);
+  process.kill(world.pages.jardins, "SIGCONT");
+}
 const times = [];
 for (let n = 0; n < PLUGS; n++) {
+  if ([0, 3].includes(n % 4)) await makeCentroServe();
   await ready(desk);
   await lead(n % 2 ? "jardins" : "centro");
   const hora = clock(420 + 30 * n);

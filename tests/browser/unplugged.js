@@ -41,10 +41,11 @@ async function enter(context, usuario, codigo = "") {
   return page;
 }
 const secretOf = (page) => page.evaluate(async () => (await (await caches.match("/state")).json()).secret);
+const LATE = { "plantao-desk": "late" };
 /** What the door says to a request with this secret. */
-const knock = (secret, request = "GET /entrar") =>
+const knock = (secret, request = "GET /entrar", more = {}) =>
   new Promise((done, fail) => {
-    const options = { method: "POST", ca: readFileSync("../acme/root.crt"), headers: { "plantao-browser": secret, "plantao-request": request } };
+    const options = { method: "POST", ca: readFileSync("../acme/root.crt"), headers: { "plantao-browser": secret, "plantao-request": request, ...more } };
     https.request(`https://${DOOR}`, options, (answer) => done(answer.resume().headers["plantao-door"])).on("error", fail).end();
   });
 
@@ -83,6 +84,10 @@ await returned(room, "por meio de outra unidade");
 await returned(room);
 await returned(manager);
 
+step("a late answer moves no browser while the other nodes hear its computer, not even just after an outage");
+assert.equal(await knock(await secretOf(room)), "served");
+await until(async () => (await knock(await secretOf(room), "GET /entrar", LATE)) === "not-needed");
+
 step("a note and a photograph survive the leader's plug, with 1,000 idle visitors");
 await go(room, chart);
 await fill(room, { texto: "Preenchimento labial, lote H77" });
@@ -104,6 +109,12 @@ assert.equal(await notes(room, "lote H77"), 1);
 assert.equal(await room.inputValue("[name=texto]"), "");
 await audit(room, "pela-porta");
 await photos.close();
+
+step("only a browser at the unit's own address is admitted before its probe has ended");
+assert.equal(await knock(await secretOf(room), "GET /entrar", LATE), "served");
+const fromAway = `curl --silent --noproxy '*' --cacert ../acme/root.crt -X POST -o /dev/null -w '%header{plantao-door}' https://${DOOR}`;
+const asRoom = `-H 'plantao-browser: ${await secretOf(room)}' -H 'plantao-request: GET /icon.svg'`;
+assert.deepEqual([on("acme", `${fromAway} ${asRoom} -H 'plantao-desk: late'`), on("acme", `${fromAway} ${asRoom}`)], ["not-needed", "served"]);
 
 step("both bookmarks open the next morning, at reception's own unit");
 profile = await launch("recepcao");

@@ -21,7 +21,7 @@
  * @property {number} [doorAt] When the door last saved a form, by the stand-in's clock. 0 once the unit's computer has caught up.
  */
 /** `sendings` counts the tries that may have been served.
- * @typedef {{method: string, path: string, headers: Headers, body?: Blob, isOurs: boolean, sendings: number}} Ask */
+ * @typedef {{method: string, path: string, headers: Headers, body?: Blob, isOurs: boolean, isEarly?: boolean, sendings: number}} Ask */
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
 /** The page fills these in. `door` stays empty while the door is closed. */
@@ -32,6 +32,8 @@ const SUSPECT_MS = 2_500;
 /** A person's request gets its first look sooner. */
 const FIRST_LOOK_MS = 500;
 const PROBE_MS = 1_500;
+/** While a probe waits, the worker asks this often whether the other nodes miss the computer too. */
+const EARLY_KNOCK_MS = 150;
 /** For a computer whose last answer to a probe was late. */
 const SLOW_PROBE_MS = 7_000;
 const KNOCK_MS = 6_000;
@@ -217,7 +219,7 @@ async function askDoor(ask, state, signal) {
     request: `${ask.method} ${ask.path}`,
     browser: state.secret,
     ...(ask.isOurs && { pass, people }),
-    desk: isRehearsal ? "rehearsal" : desk,
+    desk: ask.isEarly ? "late" : isRehearsal ? "rehearsal" : desk,
     locked: Number(isLocked),
     waiting: state.waiting,
     "heard-ago": Date.now() - (state.heardAt ?? 0),
@@ -226,7 +228,7 @@ async function askDoor(ask, state, signal) {
   for (const [name, value] of Object.entries(fields)) headers.set(`plantao-${name}`, String(value));
   const sending = send(SETTINGS.door, { method: "POST", headers, body: ask.body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
   ask.sendings++;
-  refusal = await sending.then((answer) => REASONS[answer.headers.get("plantao-door") ?? ""] ?? "", () => "");
+  if (!ask.isEarly) refusal = await sending.then((answer) => REASONS[answer.headers.get("plantao-door") ?? ""] ?? "", () => "");
   const answer = await sending;
   // Over another line this browser saw nothing, also when it returns to the clinic's.
   if (answer.headers.has("plantao-away")) {
@@ -249,10 +251,10 @@ function unwrap(answer, ask) {
   return new Response(answer.status === 204 ? null : answer.body, { status: answer.status, headers: [...headers, ["plantao-route", "door"]] });
 }
 
-/** @param {Stored} state @returns {Promise<boolean>} */
-async function doorServes(state) {
+/** @param {Stored} state @param {{isEarly?: boolean}} [how] @returns {Promise<boolean>} */
+async function doorServes(state, how) {
   // Without the pass, the officer would see this question as the visit of a stranger.
-  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true, sendings: 0 };
+  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true, sendings: 0, ...how };
   return (await askDoor(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, expectUnanswered)) ?? false;
 }
 
@@ -264,19 +266,30 @@ async function comeBack(state) {
   return isBack && seat === seating;
 }
 
-/** A late answer shows that the computer is slow and not silent, so the next probes wait for it. @returns {Promise<Response | undefined>} */
-function probe() {
+/** Ends when the other nodes miss the computer too, which is usually before the probe's time is over.
+ * @param {Stored} state @param {AbortSignal} probing @returns {Promise<undefined>} */
+async function missedByOthers(state, probing) {
+  do await pause(EARLY_KNOCK_MS);
+  while (!probing.aborted && !(await doorServes(state, { isEarly: true })));
+}
+
+/** A late answer shows that the computer is slow and not silent, so the next probes wait for it.
+ * @param {Stored} state @returns {Promise<Response | undefined>} */
+function probe(state) {
   const askedAt = Date.now();
   const asking = send("/pulso", { signal: AbortSignal.timeout(SLOW_PROBE_MS) }).then((answer) => {
     slowUntil = answer.ok && Date.now() - askedAt > PROBE_MS ? Date.now() + STEADY_MS : 0;
     return answer;
   }, expectUnanswered);
-  return askedAt < slowUntil ? asking : Promise.race([asking, pause(PROBE_MS)]);
+  if (askedAt < slowUntil) return asking;
+  const probing = new AbortController();
+  const early = desk === "works" && state.route === "local" ? [missedByOthers(state, probing.signal)] : [];
+  return Promise.race([asking, pause(PROBE_MS), ...early]).finally(() => probing.abort());
 }
 
 /** Chooses the route. @param {Stored} state @returns {Promise<void>} */
 async function choose(state) {
-  const answer = await probe();
+  const answer = await probe(state);
   // A proxy in front of a dead page answers too.
   if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
   else [desk, isLocked] = ["silent", false];

@@ -190,7 +190,10 @@ async fn admit(
     if app.door.service(&sight) != Service::Works {
         return Err("wait");
     }
-    let request = AdmitBrowserRequest { browser: browser.id(), token };
+    let server = headers.get("plantao-desk").map(HeaderValue::as_bytes);
+    let early = server == Some(b"late");
+    let beside_node_ids = if early { location.beside_node_ids.clone() } else { Vec::new() };
+    let request = AdmitBrowserRequest { browser: browser.id(), token, early, beside_node_ids };
     let answer = own_node(&sight, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
     let is_away = !location.beside_node_ids.contains(&answer.node_id);
     let report = LastServerReport::of(headers);
@@ -206,7 +209,7 @@ async fn admit(
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
-            computer: match headers.get("plantao-desk").map(HeaderValue::as_bytes) {
+            computer: match server {
                 _ if admission == Admission::PageMoved => Computer::Moved,
                 _ if answer.node_removed => Computer::Replaced,
                 _ if headers.get(lock::LOCKED).is_some_and(|word| word == "1") => Computer::Locked,

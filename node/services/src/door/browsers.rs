@@ -17,6 +17,15 @@ const GRACE: Duration = Duration::from_secs(5 * 60);
 const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
 pub(crate) const USE_NOTED_EVERY: Duration = Duration::from_secs(10 * 60);
 
+/// Why a browser asks for admission.
+#[derive(Clone, Copy)]
+pub(crate) enum Knock<'a> {
+    /// The browser has given its unit's web app up, or works through the gateway already.
+    Ordinary,
+    /// The web app's answer is only late. The browser comes from the public address of the nodes `beside`.
+    Early { beside: &'a [u64] },
+}
+
 pub(crate) enum Admission {
     Granted(Browser),
     /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
@@ -89,13 +98,19 @@ impl Door {
     }
 
     /// Decides whether to admit a browser. Access is granted only after the use, which triggers the e-mail, is in the log.
-    pub(crate) async fn admit(&self, id: Tag, person: Option<ActorId>) -> Result<Admission, Error> {
+    pub(crate) async fn admit(&self, id: Tag, person: Option<ActorId>, knock: Knock<'_>) -> Result<Admission, Error> {
         let browser = match self.browser(&id)? {
             None => return Ok(Admission::Unknown),
             Some((_, BrowserStatus::Suspended)) => return Ok(Admission::Suspended),
             Some((browser, _)) => browser,
         };
-        let offers = self.offers_of(&self.requests().consensus().status(), browser.node.0);
+        let home = browser.node.0;
+        let offers = match knock {
+            Knock::Ordinary => self.offers_of(&self.requests().consensus().status(), home),
+            // The unit's link carries this request, and its server answers neither inside the clinic nor over that link.
+            Knock::Early { beside } if beside.contains(&home) && self.is_overdue(home) => None,
+            Knock::Early { .. } => return Ok(Admission::NotNeeded),
+        };
         let has = |sign| offers.is_some_and(|offers| offers.has(sign));
         let is_out = !has(Sign::OwnStaff) || has(Sign::PageLostAddress);
         let is_of_address = self.memory().outages.current(browser.node, is_out).is_none_or(|outage| {

@@ -78,7 +78,11 @@ impl Door {
     async fn choose_stand_in(&self, offer: Sign, stand_in: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
-            let (fit, current) = (self.offering(&status, offer), *stand_in.borrow());
+            let (mut fit, current) = (self.offering(&status, offer), *stand_in.borrow());
+            // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
+            if offer == Sign::Visitors && fit.iter().any(|node| !self.is_overdue(*node)) {
+                fit.retain(|node| !self.is_overdue(*node));
+            }
             let stays = |node: &u64| fit.contains(node) || (fit.is_empty() && self.offers_of(&status, *node).is_some());
             let chosen = current.filter(stays).or(fit.first().copied());
             if chosen != current {

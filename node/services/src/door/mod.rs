@@ -24,7 +24,7 @@ mod readiness;
 mod renewal;
 mod upkeep;
 
-pub(crate) use browsers::{Admission, USE_NOTED_EVERY};
+pub(crate) use browsers::{Admission, Knock, USE_NOTED_EVERY};
 pub(crate) use opening::{Obstacle, Source, Wish};
 pub(crate) use own_page::PageReport;
 pub(crate) use readiness::{Lack, Readiness};

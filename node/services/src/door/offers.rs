@@ -3,7 +3,7 @@
 use super::Door;
 use crate::monitoring::signs::{Sign, Signs};
 use plantao_node_raft::consensus::Status;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// A unit without a majority still counts as writable for this long, because writes simply wait out an election.
 const ELECTION: Duration = Duration::from_secs(3);
@@ -29,6 +29,11 @@ impl Door {
     /// Returns the signs that `node` last reported, or `None` if the node is silent.
     pub(super) fn offers_of(&self, status: &Status, node: u64) -> Option<Signs> {
         Signs::heard(self.requests().consensus(), status, node, SILENCE_MAX)
+    }
+
+    /// Whether `node` has just fallen silent, which [`Self::offers_of`] believes only seconds later.
+    pub(super) fn is_overdue(&self, node: u64) -> bool {
+        self.requests().consensus().reachability().is_overdue(node, Instant::now())
     }
 
     /// Lists the units that report `offer`. Voters come first, because they notice soonest that another unit has stopped.

@@ -3,8 +3,8 @@
 //! ```text
 //! last message ── heartbeat interval ──► due ── usual delay ──► late: probe ── usual delay + 100 ms ──► suspected
 //! ```
-//! The usual delay is the longest delay of the last 15 to 30 minutes. After a false suspicion, this node therefore waits about
-//! twice as long as that silence lasted. On a bad link, the election timers fire first.
+//! After a false suspicion, this node waits about twice as long as that silence lasted (`links::delays`). On a bad link, the
+//! election timers fire first.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -14,21 +14,15 @@ use tokio::time::Instant;
 
 use crate::consensus::adapter::profile::Timers;
 use crate::consensus::adapter::types::LeaderId;
+use crate::consensus::links::delays::{ANSWER_TIME_MIN, UsualDelay};
 
-/// Lower bound of the usual delay, even on the best link.
-const DELAY_MIN: Duration = Duration::from_millis(50);
-/// A probe's timeout on a low-latency link is this time plus the usual delay.
-const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
 /// How long a link is watched before its delays count as known.
 const LEARNING_TIME: Duration = Duration::from_secs(2);
-const PERIOD: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug)]
 struct Link {
     first_heard: Instant,
-    period_began: Instant,
-    /// The longest delay of this period, and that of the period before.
-    delays: [Duration; 2],
+    delay: UsualDelay,
 }
 
 #[derive(Default, Debug)]
@@ -64,12 +58,8 @@ impl HeartbeatDelays {
         let before = heard.last.replace((leader, now)).filter(|(former, _)| *former == leader);
         // A silence that outlasts the election timers is an outage, and says nothing about the link while it works.
         let silence = before.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.silence_max());
-        let new = Link { first_heard: now, period_began: now, delays: [Duration::ZERO; 2] };
-        let link = heard.links.entry(leader.node_id).or_insert(new);
-        if now - link.period_began >= PERIOD {
-            (link.period_began, link.delays) = (now, [Duration::ZERO, link.delays[0]]);
-        }
-        link.delays[0] = link.delays[0].max(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()));
+        let link = heard.links.entry(leader.node_id).or_insert(Link { first_heard: now, delay: UsualDelay::new(now) });
+        link.delay.note(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()), now);
     }
 
     /// When any leader was last heard; `None` if none was since this node started.
@@ -82,9 +72,9 @@ impl HeartbeatDelays {
         let heard = self.heard();
         let (_, heard_at) = heard.last.filter(|(last, _)| *last == leader)?;
         let link = heard.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
-        let delay = link.delays.into_iter().fold(DELAY_MIN, Duration::max);
+        let delay = link.delay.get();
         let late_at = heard_at + self.timers.heartbeat() + delay;
-        Some(Patience { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
+        Some(Patience { heard_at, late_at, probe_time: ANSWER_TIME_MIN + delay })
     }
 
     fn heard(&self) -> MutexGuard<'_, Heard> {

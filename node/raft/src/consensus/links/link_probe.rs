@@ -152,8 +152,10 @@ async fn greet(
         Some((other, answer))
     };
     let here = async {
+        links.answer_times().note_question(peer, sent.into());
         let answer = hello::ask_again((peer, &at), us, newest, told(), &channels, deadline).await;
         if let Some(Ok(answer)) = &answer {
+            links.answer_times().note_answer(peer, Instant::now().into());
             consensus.round_trips().note(peer, sent.elapsed());
             consensus.round_trips().note_reported(peer, answer.round_trip_ms);
         }

@@ -2,6 +2,7 @@
 
 pub(crate) mod abridge;
 pub(super) mod addresses;
+pub(super) mod delays;
 pub(super) mod detours;
 pub(super) mod hello;
 pub(super) mod link_probe;

@@ -14,10 +14,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::addresses::{RouteReport, has_moved};
+use super::delays::AnswerTimes;
 use crate::transport::Way;
 use plantao_node_base::config::address;
 
@@ -134,12 +135,19 @@ pub struct Reachability {
     turns: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// The IP address from which each peer's last Hello came.
     sources: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
+    answer_times: Arc<Mutex<AnswerTimes>>,
 }
 
 impl Reachability {
     /// Creates the empty view of `node`.
     pub fn new(node: u64) -> Self {
-        Self { node, reports: Arc::default(), turns: Arc::default(), sources: Arc::default() }
+        Self {
+            node,
+            reports: Arc::default(),
+            turns: Arc::default(),
+            sources: Arc::default(),
+            answer_times: Arc::default(),
+        }
     }
 
     /// Records whether `peer` responded to a direct call from this node.
@@ -335,9 +343,23 @@ impl Reachability {
 
     /// Removes the peers outside `greeted` from this node's own report, because this node no longer calls them.
     pub(in crate::consensus) fn retain_own(&self, greeted: &BTreeSet<u64>) {
+        self.answer_times().retain(greeted);
         if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
             own.peers.retain(|peer, _| greeted.contains(peer));
         }
+    }
+
+    pub(super) fn answer_times(&self) -> MutexGuard<'_, AnswerTimes> {
+        self.answer_times.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether the answer of `peer` to a Hello is later than the link explains, and no node has passed on a newer report of it.
+    /// This is the earliest sign that a node has stopped, but one lost packet can look the same.
+    #[must_use]
+    pub fn is_overdue(&self, peer: u64, now: Instant) -> bool {
+        let Some(since) = self.answer_times().overdue_since(peer, now.into()) else { return false };
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.get(&peer).is_none_or(|report| report.made <= since.into_std())
     }
 
     /// Returns how long this node's own calls to `peer` have been failing.
@@ -621,6 +643,28 @@ mod tests {
         links.learn(vec![forged], start + seconds(2));
         assert!(moved(start + seconds(2)).is_empty());
         assert_eq!(links.moved([(1, "a:1")].into_iter(), start).len(), 1, "alone");
+    }
+
+    #[test]
+    fn peer_is_overdue_only_after_twice_its_usual_delay_and_without_a_newer_report() {
+        let (links, start) = (Reachability::new(1), start());
+        let at = |ms| start + Duration::from_millis(ms);
+        let ask = |ms| links.answer_times().note_question(2, at(ms).into());
+        let answer = |ms| links.answer_times().note_answer(2, at(ms).into());
+        let overdue = |times: [u64; 2]| times.map(|ms| links.is_overdue(2, at(ms)));
+        ask(0);
+        assert_eq!(overdue([200, 900]), [false, false], "the first call has to connect");
+        answer(900);
+        ask(1_000);
+        assert_eq!(overdue([1_200, 1_201]), [false, true]);
+        answer(1_400);
+        ask(2_000);
+        assert_eq!(overdue([2_900, 2_901]), [false, true], "the false suspicion made it patient");
+        answer(60_000);
+        ask(61_000);
+        assert_eq!(overdue([61_900, 61_901]), [false, true], "an outage teaches nothing");
+        links.learn(vec![said(2, seconds(0), Vec::new())], at(61_500));
+        assert_eq!(overdue([61_901, 70_000]), [false, false], "another node has heard it since");
     }
 
     #[test]

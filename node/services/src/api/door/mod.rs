@@ -4,7 +4,7 @@ mod convert;
 
 use super::people::convert::{may_see_protection, token};
 use super::{caller, refuse};
-use crate::door::{Door, PageReport};
+use crate::door::{Door, Knock, PageReport};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
@@ -82,7 +82,9 @@ impl rpc::public::DoorPageService for Door {
         let message = request.get_ref();
         // The web app took the token from an encrypted gateway pass. Even an ended session's token still identifies the person.
         let person = token(&message.token).ok().map(|token| token.person);
-        let admission = self.admit(convert::id(&message.browser).map_err(refuse)?, person).await.map_err(refuse)?;
+        let knock = if message.early { Knock::Early { beside: &message.beside_node_ids } } else { Knock::Ordinary };
+        let admission =
+            self.admit(convert::id(&message.browser).map_err(refuse)?, person, knock).await.map_err(refuse)?;
         convert::admission(self, admission).map(Response::new).map_err(refuse)
     }
 }

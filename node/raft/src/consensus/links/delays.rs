@@ -1,0 +1,76 @@
+//! Learns how late messages usually are on a link, and tells when the answer to a Hello is overdue.
+//!
+//! The usual delay is the longest delay of the last 15 to 30 minutes. A message is given up after twice that delay, so a false
+//! suspicion makes a node more patient.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// Lower bound of the usual delay, even on the best link.
+const DELAY_MIN: Duration = Duration::from_millis(50);
+/// An answer on a low-latency link gets this time besides its usual delays.
+pub(in crate::consensus) const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
+/// A longer wait for an answer is an outage, and says nothing about the link while it works.
+const OUTAGE: Duration = Duration::from_secs(3);
+const PERIOD: Duration = Duration::from_secs(15 * 60);
+
+#[derive(Clone, Copy, Debug)]
+pub(in crate::consensus) struct UsualDelay {
+    period_began: Instant,
+    /// The longest delay of this period, and that of the period before.
+    longest: [Duration; 2],
+}
+
+impl UsualDelay {
+    pub(in crate::consensus) const fn new(now: Instant) -> Self {
+        Self { period_began: now, longest: [Duration::ZERO; 2] }
+    }
+
+    pub(in crate::consensus) fn note(&mut self, delay: Duration, now: Instant) {
+        if now - self.period_began >= PERIOD {
+            (self.period_began, self.longest) = (now, [Duration::ZERO, self.longest[0]]);
+        }
+        self.longest[0] = self.longest[0].max(delay);
+    }
+
+    pub(in crate::consensus) fn get(&self) -> Duration {
+        self.longest.into_iter().fold(DELAY_MIN, Duration::max)
+    }
+}
+
+/// How long each peer takes to answer this node's Hellos. A peer is listed from its first answer on, which also had to connect.
+#[derive(Default, Debug)]
+pub(super) struct AnswerTimes(BTreeMap<u64, Peer>);
+
+#[derive(Debug)]
+struct Peer {
+    usual: UsualDelay,
+    /// When this node sent the first Hello since the peer's last answer.
+    awaited_since: Option<Instant>,
+}
+
+impl AnswerTimes {
+    pub(super) fn note_question(&mut self, peer: u64, now: Instant) {
+        if let Some(peer) = self.0.get_mut(&peer) {
+            peer.awaited_since.get_or_insert(now);
+        }
+    }
+
+    pub(super) fn note_answer(&mut self, peer: u64, now: Instant) {
+        let peer = self.0.entry(peer).or_insert(Peer { usual: UsualDelay::new(now), awaited_since: None });
+        let waited = peer.awaited_since.take().map(|since| now - since).filter(|waited| *waited < OUTAGE);
+        peer.usual.note(waited.unwrap_or_default(), now);
+    }
+
+    /// Returns since when this node has waited for `peer`, if the link does not explain that wait.
+    pub(super) fn overdue_since(&self, peer: u64, now: Instant) -> Option<Instant> {
+        let peer = self.0.get(&peer)?;
+        peer.awaited_since.filter(|since| now - *since > ANSWER_TIME_MIN + peer.usual.get() * 2)
+    }
+
+    pub(super) fn retain(&mut self, peers: &BTreeSet<u64>) {
+        self.0.retain(|peer, _| peers.contains(peer));
+    }
+}
