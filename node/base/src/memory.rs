@@ -1,5 +1,5 @@
 //! How much memory the node may use, and how much of that is free (docs/performance.md). The server's RAM limits it, and so does
-//! each control group above the process, such as a container or a systemd service with `MemoryMax`.
+//! each control group above the process, such as a container or a systemd service with `MemoryMax` or `MemoryHigh`.
 
 use crate::machine::read_proc;
 use plantao_client_core::work::is_inline;
@@ -70,14 +70,15 @@ fn read(file: ReadFile<'_>) -> Option<Memory> {
 
 /// Returns the limits of the cgroup in one line of `/proc/self/cgroup` and of its ancestors, for cgroup v1 or v2.
 fn cgroup_limits(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
-    let (root, path, limit, used) = match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
-        Some(("", path)) => ("/sys/fs/cgroup", path, "memory.max", "anon "),
-        Some(("memory", path)) => ("/sys/fs/cgroup/memory", path, "memory.limit_in_bytes", "total_rss "),
-        _ => return Vec::new(),
-    };
+    let (root, path, limits, used): (_, _, &[&str], _) =
+        match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
+            Some(("", path)) => ("/sys/fs/cgroup", path, &["memory.max", "memory.high"], "anon "),
+            Some(("memory", path)) => ("/sys/fs/cgroup/memory", path, &["memory.limit_in_bytes"], "total_rss "),
+            _ => return Vec::new(),
+        };
     let of_group = |group: &Path| {
-        let text = |name| file(&format!("{root}{}", group.join(name).display()));
-        let limit_bytes: u64 = text(limit)?.trim().parse().ok()?;
+        let text = |name: &str| file(&format!("{root}{}", group.join(name).display()));
+        let limit_bytes: u64 = limits.iter().filter_map(|limit| text(limit)?.trim().parse().ok()).min()?;
         Some(Memory { limit_bytes, free_bytes: limit_bytes.saturating_sub(field(&text("memory.stat")?, used)?) })
     };
     Path::new(path).ancestors().filter_map(of_group).collect()
@@ -109,6 +110,8 @@ mod tests {
             ("/sys/fs/cgroup/system.slice/memory.stat", "anon_thp 9\nanon 100\nfile 2900\n"),
         ];
         assert_eq!(with(&service), Some([3_000, 2_048]));
+        let high = [("/sys/fs/cgroup/system.slice/memory.high", "2000\n")];
+        assert_eq!(with(&[&service[..], &high].concat()), Some([2_000, 1_900]));
         // A container sees its own cgroup at the root, whatever its name is.
         let container = [
             machine,
