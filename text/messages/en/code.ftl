@@ -269,7 +269,7 @@ code-UPLOAD_TAKEN_OVER = a newer request has taken over this upload
 
 code-NO_THUMBNAIL = the image has no thumbnail
     .fix = read the image itself
-    .why = nodes make none for DICOM, WebP, TIFF or BMP, for files above 32 MiB, or for pictures that they cannot decode. HEIC needs the package heif-thumbnailer.
+    .why = nodes make none for DICOM, WebP, TIFF or BMP, for files above 32 MiB, or for pictures that they cannot decode. HEIC needs the package heif-thumbnailer, from Debian 13 or bookworm-backports.
 
 code-NODE_DRAINED = the node is drained
     .fix = choose another node, or let it lead again: plantao node undrain

@@ -297,7 +297,7 @@ code-UPLOAD_TAKEN_OVER = outra chamada, mais nova, continuou este envio
 
 code-NO_THUMBNAIL = a imagem não tem miniatura
     .fix = abra a própria imagem
-    .why = não há miniatura de DICOM, WebP, TIFF e BMP, de arquivos com mais de 32 MiB e dos que não puderam ser abertos. Para HEIC, instale o pacote heif-thumbnailer.
+    .why = não há miniatura de DICOM, WebP, TIFF e BMP, de arquivos com mais de 32 MiB e dos que não puderam ser abertos. Para HEIC, instale o pacote heif-thumbnailer, do Debian 13 ou de bookworm-backports.
 
 code-NODE_DRAINED = o nó está em manutenção e não pode liderar
     .fix = escolha outro nó ou libere este: plantao node undrain
