@@ -112,17 +112,28 @@ spec:
         sysctls:
           - { name: net.ipv4.ip_unprivileged_port_start, value: "80" }
       initContainers:
-        # A secret's files are readable by the group here, and a node refuses such a certificate key.
+        # The node writes new certificates, roots and revocation lists beside its own, so that folder is on the volume. The
+        # secret replaces its files only when the secret has changed. A node refuses a key that its group can read.
         - name: certificates
           image: busybox:1.36
-          command: ["sh", "-c", "install -m 0600 /secret/node.crt /secret/node.key /secret/ca.crt /run/plantao/"]
+          command:
+            - sh
+            - -ec
+            - |
+              cd /secret
+              if ! sha256sum node.crt node.key ca.crt | cmp -s - /run/plantao/secret.sha256; then
+                install -m 0600 node.crt node.key ca.crt /run/plantao/
+                sync
+                sha256sum node.crt node.key ca.crt > /run/plantao/secret.sha256
+              fi
+              chmod 0600 /run/plantao/node.key
           securityContext: &locked
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: tls-secret, mountPath: /secret, readOnly: true }
-            - { name: tls, mountPath: /run/plantao }
+            - { name: data, mountPath: /run/plantao, subPath: tls }
       containers:
         - name: plantaod
           image: plantao:0.5.0
@@ -158,7 +169,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/plantao }
             - { name: configuration, mountPath: /etc/plantao, readOnly: true }
-            - { name: tls, mountPath: /run/plantao, readOnly: true }
+            - { name: data, mountPath: /run/plantao, subPath: tls }
             - { name: keys, mountPath: /run/keys, readOnly: true }
       volumes:
         - name: data
@@ -167,13 +178,11 @@ spec:
           configMap: { name: plantao-offsite }
         - name: tls-secret
           secret: { secretName: plantao-tls, defaultMode: 288 }
-        - name: tls
-          emptyDir: { medium: Memory, sizeLimit: 1Mi }
         - name: keys
           secret: { secretName: plantao-keys, defaultMode: 288 }
 ---
 # In: the units on the peer port, operators on the admin port, Prometheus on the metrics port, anyone on the gateway's ports.
-# Out: the units' peer ports, the mail server and DNS. Nothing else.
+# Out: the units' peer ports, the mail server, HTTPS and DNS. Nothing else.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -209,6 +218,9 @@ spec:
     - ports:
         - { protocol: TCP, port: 465 }
         - { protocol: TCP, port: 587 }
+    # While it leads, this node calls the outside monitor.
+    - ports:
+        - { protocol: TCP, port: 443 }
     - to:
         - namespaceSelector:
             matchLabels: { kubernetes.io/metadata.name: kube-system }

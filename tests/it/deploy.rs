@@ -180,6 +180,31 @@ fn kubernetes_takes_the_manifests() {
 }
 
 #[test]
+fn a_pod_keeps_the_tls_files_that_its_node_wrote_until_the_secret_changes() {
+    let manifest = read("deploy/kubernetes/offsite.yaml");
+    let mounts =
+        Vec::from_iter(manifest.lines().map(str::trim).filter(|line| line.contains("mountPath: /run/plantao")));
+    assert_eq!(mounts, ["- { name: data, mountPath: /run/plantao, subPath: tls }"; 2]);
+    let (secret, volume) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let script = between(&manifest, "- |", "          securityContext: &locked")
+        .replace("cd /secret", &format!("cd {}", secret.path().display()))
+        .replace("/run/plantao", volume.path().to_str().unwrap());
+    let files = ["node.crt", "node.key", "ca.crt"];
+    let write = |folder: &Path, text: &str| files.iter().for_each(|name| fs::write(folder.join(name), text).unwrap());
+    let start = || {
+        // Flushing every disk of a busy test machine may take minutes.
+        assert_succeeds("sh", &["-ec", &format!("sync() {{ :; }}\n{script}")], &root());
+        files.map(|name| fs::read_to_string(volume.path().join(name)).unwrap())
+    };
+    write(secret.path(), "issued");
+    assert_eq!(start(), ["issued"; 3]);
+    write(volume.path(), "rotated");
+    assert_eq!(start(), ["rotated"; 3]);
+    write(secret.path(), "issued by hand");
+    assert_eq!(start(), ["issued by hand"; 3]);
+}
+
+#[test]
 fn systemd_takes_the_unit() {
     let unit = read("deploy/systemd/plantaod.service");
     // Point the unit at a program that exists, so that any error comes from the unit itself.
@@ -245,6 +270,7 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     assert!(!kubernetes.contains("root = {") && !kubernetes.contains("root.key"), "an off-site node has no root slot");
     let egress = kubernetes.split_once("  egress:").unwrap().1;
     assert!(egress.contains("port: 465 }") && egress.contains("port: 587 }"), "the off-site node sends e-mail");
+    assert!(egress.contains("port: 443 }"), "the off-site node calls the outside monitor");
     let ingress = between(&kubernetes, "  ingress:", "  egress:");
     let from_anywhere = ingress.split_once("- ports:").unwrap().1;
     for (name, port) in [("gateway", 443), ("acme", 80), ("programs", 7404)] {
