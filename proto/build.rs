@@ -82,7 +82,7 @@ fn main() {
     }
     let contract = Contract::of(&descriptors);
     fs::write(out.join("forms.rs"), contract.forms()).expect("OUT_DIR can be written");
-    let rpc = contract.wire_impls() + &unary_impls(&descriptors) + &planes(&descriptors);
+    let rpc = contract.wire_impls() + &unary_impls(&descriptors) + &streamed(&descriptors) + &planes(&descriptors);
     fs::write(out.join("rpc.rs"), rpc).expect("OUT_DIR can be written");
     tonic_prost_build::configure()
         .bytes(".")
@@ -218,6 +218,19 @@ fn unary_impls(set: &FileDescriptorSet) -> String {
         }
     }
     text
+}
+
+fn streamed(set: &FileDescriptorSet) -> String {
+    let mut paths = Vec::new();
+    for file in &set.file {
+        for service in &file.service {
+            let methods = service.method.iter().filter(|method| method.client_streaming());
+            paths.extend(methods.map(|method| format!("/{}.{}/{}", file.package(), service.name(), method.name())));
+        }
+    }
+    format!(
+        "/// The paths of the methods whose request is a stream.\npub const STREAMED_REQUESTS: &[&str] = &{paths:?};\n"
+    )
 }
 
 /// One module for each plane, with a trait and a table for each service.

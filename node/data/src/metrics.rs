@@ -60,7 +60,7 @@ names! {
     DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of the disk that holds the data or the images.";
     REQUESTS = "plantao_requests_total", counter, Count, "Requests, with the labels `plane` and `result`.";
     REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds,
-        "Duration of requests that are not streams, with the label `plane`.";
+        "Time until the response begins, with the label `plane`. Uploads and other streamed requests are left out.";
     CHUNKS_HELD = "plantao_chunks_held", gauge, Count, "Chunks of images on this disk.";
     CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Size of the chunk files on this disk.";
     CHUNKS_BAD = "plantao_chunks_bad", gauge, Count,
@@ -111,9 +111,11 @@ names! {
 }
 
 /// Records a finished request.
-pub fn request(plane: &'static str, result: &'static str, took: Duration) {
+pub fn request(plane: &'static str, result: &'static str, took: Option<Duration>) {
     counter!(REQUESTS, "plane" => plane, "result" => result).increment(1);
-    histogram!(REQUEST_SECONDS, "plane" => plane).record(took.as_secs_f64());
+    if let Some(took) = took {
+        histogram!(REQUEST_SECONDS, "plane" => plane).record(took.as_secs_f64());
+    }
 }
 
 /// Counts a failure of a background task.

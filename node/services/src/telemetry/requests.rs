@@ -6,6 +6,7 @@ use plantao_node_data::deadline::CallerTimeout;
 use plantao_node_data::metrics;
 use plantao_node_raft::transport::{Plane, ServerLimits};
 use plantao_proto::refusal::worded_status;
+use plantao_proto::rpc::STREAMED_REQUESTS;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -81,13 +82,14 @@ pub struct MeteredService<S> {
 struct Open {
     plane: &'static str,
     counts: Arc<RequestCounts>,
-    started: Instant,
+    /// `None` for a streamed request, whose duration depends on the caller's link.
+    started: Option<Instant>,
     result: &'static str,
 }
 
 impl Drop for Open {
     fn drop(&mut self) {
-        metrics::request(self.plane, self.result, self.started.elapsed());
+        metrics::request(self.plane, self.result, self.started.map(|started| started.elapsed()));
         self.counts.note(self.result);
     }
 }
@@ -110,8 +112,9 @@ where
         let RequestMeter { plane, counts, answers_within } = self.meter.clone();
         // Calls between nodes have only their caller's deadline, because a snapshot transfer can take any time.
         let patience = answers_within.and_then(|limit| CallerTimeout::of(request.headers(), Some(limit)));
+        let started = (!STREAMED_REQUESTS.contains(&request.uri().path())).then(Instant::now);
         let answer = self.inner.call(request);
-        let open = Open { plane, counts, started: Instant::now(), result: "cancelled" };
+        let open = Open { plane, counts, started, result: "cancelled" };
         Box::pin(async move {
             // Move the whole guard in. Otherwise the block captures only `result`, and the guard drops without seeing the
             // response.
@@ -182,5 +185,20 @@ mod tests {
         assert_eq!(call(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
         assert_eq!(call(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
         assert_eq!(call(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");
+    }
+
+    #[tokio::test]
+    async fn an_upload_is_counted_but_not_timed() {
+        let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+        let _recording = ::metrics::set_default_local_recorder(&recorder);
+        let answer = |_: http::Request<()>| async { Ok::<_, Infallible>(http::Response::new(Body::empty())) };
+        let mut service = RequestMeter::for_plane(Plane::Public).layer(service_fn(answer));
+        for method in ["PutImage", "Upload", "GetImage"] {
+            let request = http::Request::builder().uri(format!("/plantao.public.v1.ImageService/{method}"));
+            service.call(request.body(()).unwrap()).await.unwrap();
+        }
+        let served = recorder.handle().render();
+        assert!(served.contains(r#"plantao_requests_total{plane="public",result="ok"} 3"#), "{served}");
+        assert!(served.contains(r#"plantao_request_seconds_count{plane="public"} 1"#), "{served}");
     }
 }
