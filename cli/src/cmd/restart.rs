@@ -105,7 +105,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
 }
 
 fn announce(steps: &[Step<'_>], machines: &Machines, session: &Session) {
-    let (lang, hubs) = (session.out.lang, machines.status.hubs(&[]));
+    let (lang, hubs) = (session.out.lang, machines.status.hubs());
     session.advise(&say!(
         lang,
         "process-plan",

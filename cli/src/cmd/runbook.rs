@@ -59,7 +59,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     };
     let known = crate::context::resolve(&session.global)?.context.nodes;
     let seen = status::Status::merge(&asked);
-    let hubs = seen.iter().flat_map(|seen| seen.hubs(&[])).filter(|hub| hub.strands.is_none());
+    let hubs = seen.iter().flat_map(|seen| seen.hubs()).filter(|hub| hub.strands.is_none());
     let named = hubs.filter_map(|hub| Some(seen.as_ref()?.find(&hub.name)?.node_id)).next();
     network.hub = named.or(seen.and_then(|seen| seen.lost_hub(&known)));
     network.label = label;

@@ -33,7 +33,9 @@ use ask::FRESH_MS;
 use clap::Args;
 use plantao_client::config::Ports;
 use plantao_message::{Text, text};
-use plantao_proto::admin::v1::{Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
+use plantao_proto::admin::v1::{
+    Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, MemberChange, NodeCopies, NodeRole, Standing,
+};
 use plantao_proto::public::v1::Claim;
 use plantao_text::warnings::{
     self as table, HUB_LOST, LINK_CUT, MEMBER_BEHIND, MEMBER_SILENT, MISSED_ROTATION, NO_LEADER,
@@ -304,6 +306,20 @@ impl Status {
                 && node.own.as_ref().is_none_or(|own| own.unsealed)
         };
         Some(if units().count() > 1 { spare.min(units().filter(serves).count().saturating_sub(1)) } else { spare })
+    }
+
+    /// Returns the status that this cluster would have after a membership change.
+    pub(crate) fn after(mut self, changes: &[MemberChange]) -> Self {
+        self.nodes.retain_mut(|node| {
+            let to = changes.iter().rfind(|change| change.node_id == node.member.node_id).map(MemberChange::to);
+            match to {
+                Some(Standing::Voter) => node.member.set_role(NodeRole::Voter),
+                Some(_) => node.member.set_role(NodeRole::Learner),
+                None => {}
+            }
+            to != Some(Standing::Removed)
+        });
+        self
     }
 
     /// Returns the units that answer but lack the root key.

@@ -99,15 +99,6 @@ impl Topology {
         self.survives_any(0, &mut vec![node])
     }
 
-    /// Returns the topology after these members have been removed.
-    #[must_use]
-    pub fn without(mut self, removed: &[u64]) -> Self {
-        self.voters.retain(|node| !removed.contains(node));
-        self.linked.retain(|node, _| !removed.contains(node));
-        self.linked.values_mut().for_each(|others| others.retain(|node| !removed.contains(node)));
-        self
-    }
-
     fn counts(&self, node: &u64) -> bool {
         self.voters.contains(node) && !self.unfit.contains(node)
     }
@@ -170,7 +161,6 @@ mod tests {
         assert_eq!(told(behind_nat(3, 3, &[3])), (Some(0), vec![3]));
         assert_eq!(told(behind_nat(3, 3, &[3, 1])), (Some(1), vec![]), "one forwarded port");
         assert_eq!(told(behind_nat(4, 3, &[3, 4])), (Some(1), vec![]), "a second public machine, which does not vote");
-        assert_eq!(told(behind_nat(4, 3, &[3, 4]).without(&[4])), (Some(0), vec![3]));
         assert_eq!(told(behind_nat(2, 2, &[2])), (Some(0), vec![]), "nothing is relayed");
         assert_eq!(told(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
         assert_eq!(told(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));

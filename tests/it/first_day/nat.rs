@@ -274,6 +274,8 @@ fn the_hub_is_named(site: &Site) {
     let status = site.json(OFFICE, "plantao status");
     assert_eq!((&status["may_lose"], &status["hubs"]), (&json!(0), &json!(["cofre"])), "{status}");
     assert_eq!(site.json(OFFICE, "plantao member list")["may_lose"], 0);
+    let promoted = site.json(OFFICE, "plantao member promote centro --reason teste --yes");
+    assert_eq!(promoted["member_change"]["may_lose"], 0);
     let remove = "plantao member remove cofre --reason teste --confirm cofre --allow-fewer-voters";
     site.until(OFFICE, remove, 2, "antes, adicione outro servidor com endereço público");
     let (_, doctor) = site.spawn(OFFICE, "plantao doctor").end();

@@ -15,7 +15,6 @@ use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
     StepState,
 };
-use plantao_text::links::Hub;
 use plantao_text::say;
 use serde_json::{Map, json};
 use std::time::Duration;
@@ -73,9 +72,8 @@ pub(super) async fn forecast(
     // The dry run accepts a loss of files, because the removal asks about them separately.
     let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
     let would = send(cluster, leader, trial).await?;
-    let removed = request.changes.iter().filter(|change| change.to() == Standing::Removed);
-    let hubs = hubs(cluster, &removed.map(|change| change.node_id).collect::<Vec<_>>()).await;
-    let may_lose = if hubs.iter().any(|hub| hub.strands.is_none()) { 0 } else { would.may_lose };
+    let after = current_status(cluster).await.map(|status| status.after(&request.changes));
+    let (may_lose, hubs) = after.map(|after| (after.spare().unwrap_or(0), after.hubs())).unwrap_or_default();
     let (voters, answering) = (would.voters, would.answering);
     session.out.note(&text!("member-forecast", voters, answering, may_lose));
     hubs.iter().for_each(|hub| session.out.remark(&hub.told(session.out.lang)));
@@ -88,9 +86,8 @@ pub(super) async fn forecast(
     Ok(would)
 }
 
-/// Returns the relays on which other nodes would depend after the members `removed` have left.
-pub(super) async fn hubs(cluster: &Cluster, removed: &[u64]) -> Vec<Hub> {
-    Status::merge(&status::ask(cluster).await).map(|status| status.hubs(removed)).unwrap_or_default()
+pub(super) async fn current_status(cluster: &Cluster) -> Option<Status> {
+    Status::merge(&status::ask(cluster).await)
 }
 
 /// Commits the change, and follows its steps until they are done or the timeout expires.
@@ -106,7 +103,8 @@ pub(super) async fn decide(
     let decided = locks.settle(session, send(cluster, leader, request).await).await?;
     session.out.note(&text!("member-accepted", version = decided.layout_version));
     let members = follow(cluster, session, decided.layout_version, keys).await?;
-    let mut report = locks.added_to(session, done(session, &decided, &members));
+    let may_lose = current_status(cluster).await.and_then(|status| status.spare()).unwrap_or(0);
+    let mut report = locks.added_to(session, done(session, &decided, &members, may_lose));
     report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
     session.out.report(&report)?;
     Ok(Exit::Done)
@@ -163,7 +161,7 @@ pub(super) async fn follow(
     }
 }
 
-fn done(session: &Session, decided: &ChangeMembersResponse, members: &GetMembersResponse) -> Report {
+fn done(session: &Session, decided: &ChangeMembersResponse, members: &GetMembersResponse, may_lose: usize) -> Report {
     let lang = session.out.lang;
     let voters: Vec<u64> = members.nodes.iter().filter(|node| node.voter).map(|node| node.node_id).collect();
     let names = members.nodes.iter().filter(|node| node.voter).map(|node| node.name.as_str());
@@ -178,7 +176,7 @@ fn done(session: &Session, decided: &ChangeMembersResponse, members: &GetMembers
                 "layout_version": members.layout_version,
                 "changed": decided.changed,
                 "voters": voters,
-                "may_lose": decided.may_lose,
+                "may_lose": may_lose,
             }),
         ),
         table: Table::pairs(

@@ -1,6 +1,6 @@
 //! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
 
-use super::change::{self, hubs};
+use super::change::{self, current_status};
 use super::{answers, find_to_remove, leader, warn_of_outbox};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -118,7 +118,7 @@ pub(super) async fn leaving(session: &Session, node: &NodeStanding) -> Result<Ma
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_hub(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
     if node.standing() != Standing::Leaving
-        && hubs(&session.admin()?.0, &[]).await.iter().any(|hub| hub.name == node.name)
+        && current_status(&session.admin()?.0).await.is_some_and(|now| now.hubs().iter().any(|hub| hub.name == node.name))
     {
         let why = text!("cli-units-reach-each-other", name = node.name).to_string();
         return Err(Failure::BadValue { field: "NODE", why });

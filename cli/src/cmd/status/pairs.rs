@@ -75,10 +75,10 @@ impl Status {
         ends.into_iter().map(pair).collect()
     }
 
-    /// The nodes whose failure would cut others off, once the members `removed` have left.
-    pub(crate) fn hubs(&self, removed: &[u64]) -> Vec<Hub> {
+    /// The nodes whose failure would cut others off.
+    pub(crate) fn hubs(&self) -> Vec<Hub> {
         let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| self.name(node)).collect();
-        let hubs = self.topology().without(removed).hubs().into_iter();
+        let hubs = self.topology().hubs().into_iter();
         hubs.map(|hub| Hub { name: self.name(hub.node), strands: hub.strands.map(names) }).collect()
     }
 
@@ -86,7 +86,7 @@ impl Status {
     pub(super) fn hubs_advice(&self, lang: Lang) -> Vec<String> {
         let is_cut = self.links.values().any(|link| link.cut);
         let told = |hub: &Hub| if is_cut { say!(lang, "link-hub-during-cut", name = hub.name) } else { hub.told(lang) };
-        self.hubs(&[]).iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
+        self.hubs().iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
     }
 
     /// Finds an unreachable relay behind which units may be running unseen, from the context or from a unit that used the relay.

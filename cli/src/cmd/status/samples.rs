@@ -199,6 +199,16 @@ fn check_exit_code_distinguishes_healthy_degraded_and_no_quorum() {
 }
 
 #[test]
+fn the_plan_of_a_membership_change_counts_spares_as_the_status_does() {
+    let spare = |asked: &[Asked], node_id, to: Standing| {
+        Status::merge(asked).unwrap().after(&[MemberChange { node_id, to: to.into() }]).spare()
+    };
+    let after = [Standing::Voter, Standing::Learner, Standing::Removed].map(|to| spare(&healthy(), 3, to));
+    assert_eq!(after, [Some(1), Some(0), Some(0)]);
+    assert_eq!(spare(&cut(), 3, Standing::Voter), Some(0), "all three answer, but two of them depend on the third");
+}
+
+#[test]
 fn node_that_the_leader_hears_is_not_reported_as_silent() {
     let mut asked = healthy();
     asked[2].answer = Err("timed out".into());

@@ -115,7 +115,7 @@ impl Status {
             "voters_alive": self.alive,
             "may_lose": self.spare(),
             "claims": self.claims_json(),
-            "hubs": self.hubs(&[]).into_iter().map(|hub| hub.name).collect::<Vec<_>>(),
+            "hubs": self.hubs().into_iter().map(|hub| hub.name).collect::<Vec<_>>(),
             "images": self.images.as_ref().map(|images| json!({
                 "images": images.images,
                 "image_bytes": images.image_bytes,
