@@ -241,6 +241,9 @@ impl Status {
         if let ([node], [(address, why)]) = (mute.as_mut_slice(), silent.as_slice()) {
             node.silence = Some(format!("{address}: {why}"));
             silent.clear();
+        } else if mute.iter().any(|node| !node.alive) {
+            // The remaining addresses may belong to these nodes, which have their own lines.
+            silent.clear();
         }
         let is_voter = |node: &&Node| votes(node.member.role());
         Some(Self {

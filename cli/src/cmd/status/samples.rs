@@ -217,6 +217,14 @@ fn node_that_the_leader_hears_is_not_reported_as_silent() {
 }
 
 #[test]
+fn silent_nodes_are_not_listed_again_by_their_addresses() {
+    let asked = asked(vec![Err(&refused()), Ok(own(2, NodeRole::Candidate, 918_204)), Err(&refused())]);
+    let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
+    let silent = Vec::from_iter(told.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
+    assert!(matches!(&silent[..], [one, other] if one.contains("centro") && other.contains("cofre")), "{silent:?}");
+}
+
+#[test]
 fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
     let mut asked = cut();
     let links = asked.iter_mut().flat_map(|one| &mut one.answer.as_mut().unwrap().links);
