@@ -130,9 +130,10 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     let with = args.with.as_ref().map(|with| find(&members, with)).transpose()?;
     if old.standing() == Standing::Leaving {
         // The old node has already been replaced, so a repeated command only follows its removal.
-        let ReplaceArgs { reason, haste, confirm, .. } = args;
-        let node = old.node_id.to_string();
-        return removal::remove(RemoveArgs { node, reason, allow_fewer_voters: false, haste, confirm }, session).await;
+        let ReplaceArgs { reason, haste, confirm, authority, .. } = args;
+        let (node, dir) = (old.node_id.to_string(), authority.dir);
+        return removal::remove(RemoveArgs { node, reason, allow_fewer_voters: false, haste, confirm, dir }, session)
+            .await;
     }
     let Some(new) = with else {
         // With `--call`, the new server joins only if the cluster can connect to it.
@@ -164,7 +165,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
         request.changes.insert(0, MemberChange { node_id: new.node_id, to: old.standing });
     }
     change::forecast(&cluster, session, &request).await?;
-    let keys = removal::leaving(session, old).await?;
+    let keys = removal::leaving(session, old, args.authority.dir.as_deref()).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
     change::decide(&cluster, session, request, &keys).await
 }

@@ -7,11 +7,13 @@ use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::session::{Named, Session};
 use clap::Args;
+use plantao_client::pki::Authority;
 use plantao_message::text;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Reliance, Standing,
 };
 use plantao_text::say;
+use std::path::{Path, PathBuf};
 
 /// One node that goes for good.
 #[derive(Debug, Args)]
@@ -26,6 +28,8 @@ pub(crate) struct RemoveArgs {
     pub(super) haste: HasteArgs,
     #[arg(long, value_name = "NAME", help = "help-member-join-reinit-confirm")]
     pub(super) confirm: Option<String>,
+    #[arg(long, value_name = "DIR", help = "help-authority-dir")]
+    pub(super) dir: Option<PathBuf>,
 }
 
 /// Whether the cluster waits for the files of a node that leaves.
@@ -101,15 +105,20 @@ pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, 
     let removal = args.haste.preview(session, &members, node).await?;
     let request = ChangeMembersRequest { reason: args.reason, allow_fewer_voters: args.allow_fewer_voters, ..removal };
     change::forecast(&cluster, session, &request).await?;
-    let keys = leaving(session, node).await?;
+    let keys = leaving(session, node, args.dir.as_deref()).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
     change::decide(&cluster, session, request, &keys).await
 }
 
-/// Finds and names the certificates that leave with this node.
-pub(super) async fn leaving(session: &Session, node: &NodeStanding) -> Result<MachineKeys, Failure> {
+/// Finds and names the certificates that leave with this node. `dir` is the CA's directory, if the operator has named it.
+pub(super) async fn leaving(
+    session: &Session,
+    node: &NodeStanding,
+    dir: Option<&Path>,
+) -> Result<MachineKeys, Failure> {
     refuse_hub(session, node).await?;
-    let keys = MachineKeys::find(session, vec![node.clone()], None).await?;
+    let authority = dir.map(Authority::open).transpose()?;
+    let keys = MachineKeys::find(session, vec![node.clone()], authority.as_ref()).await?;
     keys.announce(session);
     warn_of_own(session, &keys.certificates);
     Ok(keys)
@@ -118,7 +127,9 @@ pub(super) async fn leaving(session: &Session, node: &NodeStanding) -> Result<Ma
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_hub(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
     if node.standing() != Standing::Leaving
-        && current_status(&session.admin()?.0).await.is_some_and(|now| now.hubs().iter().any(|hub| hub.name == node.name))
+        && current_status(&session.admin()?.0)
+            .await
+            .is_some_and(|now| now.hubs().iter().any(|hub| hub.name == node.name))
     {
         let why = text!("cli-units-reach-each-other", name = node.name).to_string();
         return Err(Failure::BadValue { field: "NODE", why });
