@@ -2,6 +2,7 @@
 //! without a dependency cycle.
 
 use crate::output::{Colour, Format};
+use clap::builder::TypedValueParser as _;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args};
 use plantao_client::id::Id;
@@ -86,12 +87,12 @@ pub(crate) struct Global {
     )]
     pub(crate) color: Colour,
     #[arg(long, global = true, env = "PLANTAO_TIMEOUT", value_name = "SEC", default_value_t = 30,
-        value_parser = clap::value_parser!(u64).range(1..=540), help = "help-global-timeout")]
+        value_parser = crate::when::seconds(1..=540), help = "help-global-timeout")]
     pub(crate) timeout: u64,
     #[arg(long, global = true, env = "PLANTAO_STALE", action = ArgAction::SetTrue, help = "help-global-stale")]
     pub(crate) stale: bool,
     #[arg(long, global = true, env = "PLANTAO_STALENESS_MAX", value_name = "SEC",
-        value_parser = clap::value_parser!(u32).range(1..=4_000_000), help = "help-global-staleness-max")]
+        value_parser = crate::when::seconds(1..=4_000_000).try_map(u32::try_from), help = "help-global-staleness-max")]
     pub(crate) staleness_max: Option<u32>,
     #[arg(long, global = true, env = "PLANTAO_PROVISIONAL", action = ArgAction::SetTrue, help = "help-global-provisional")]
     pub(crate) provisional: bool,

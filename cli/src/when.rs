@@ -5,9 +5,11 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use plantao_client::time::find_zone;
+use plantao_message::text;
 use plantao_proto::public::v1::UnitZone;
 use plantao_text::Lang;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 pub(crate) use plantao_client::time::ZONE_DEFAULT;
 
@@ -147,6 +149,15 @@ pub(crate) fn span_ms(text: &str) -> Option<i64> {
     text[..digits].parse::<i64>().ok()?.checked_mul(unit_ms)
 }
 
+/// Returns the parser of a flag that takes seconds within `range`, as a bare number or as a span such as `5min`.
+pub(crate) fn seconds(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, String> + Clone {
+    move |text| {
+        let seconds = text.parse().ok().or_else(|| u64::try_from(span_ms(text)? / 1_000).ok());
+        let (min, max) = (range.start().to_string(), range.end().to_string());
+        seconds.filter(|it| range.contains(it)).ok_or_else(|| text!("cli-seconds-within", min, max).to_string())
+    }
+}
+
 /// Converts a date of birth such as `29/02/1980` to the cluster's format, `1980-02-29`. Any other text is passed on unchanged,
 /// for the cluster to validate.
 pub(crate) fn birth_date(text: &str) -> String {
@@ -204,6 +215,13 @@ mod tests {
         // The clocks went forward at midnight of 4 November 2018: 00:30 did not exist.
         assert!(zone.parse("2018-11-04 00:30").is_err());
         assert!(Zone::named("Brasil/Centro").is_err());
+    }
+
+    #[test]
+    fn a_flag_in_seconds_takes_a_bare_number_or_a_span() {
+        let parse = |text| seconds(5..=300)(text).ok();
+        assert_eq!(["20", "20s", "5min"].map(parse), [Some(20), Some(20), Some(300)]);
+        assert_eq!(["4", "6min", "-20", "20x", ""].map(parse), [None; 5]);
     }
 
     #[test]

@@ -53,9 +53,9 @@ pub(crate) struct BenchArgs {
     kind: KindArg,
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-bench-clients")]
     clients: u32,
-    #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600), help = "help-bench-seconds")]
+    #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = crate::when::seconds(1..=3_600), help = "help-bench-seconds")]
     seconds: u64,
-    #[arg(long, value_name = "SEC", default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=600), help = "help-bench-warmup")]
+    #[arg(long, value_name = "SEC", default_value_t = 1, value_parser = crate::when::seconds(0..=600), help = "help-bench-warmup")]
     warmup: u64,
     #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=49_152), help = "help-bench-value-bytes")]
     value_bytes: u32,

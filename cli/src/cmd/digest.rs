@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// For how long.
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
-    #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = clap::value_parser!(u64).range(0..=3_600), help = "help-digest-wait")]
+    #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = crate::when::seconds(0..=3_600), help = "help-digest-wait")]
     wait: u64,
 }
 

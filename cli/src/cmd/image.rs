@@ -89,7 +89,7 @@ pub(crate) struct PutArgs {
     ignore_dicom_patient: bool,
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32), help = "help-image-put-at-once")]
     at_once: u8,
-    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-image-put-wait")]
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = when::seconds(1..=86_400), help = "help-image-put-wait")]
     wait: u64,
 }
 

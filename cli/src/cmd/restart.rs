@@ -40,7 +40,7 @@ pub(crate) struct RestartArgs {
     outdated: bool,
     #[arg(long, requires = "node", help = "help-restart-force")]
     force: bool,
-    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = clap::value_parser!(u64).range(5..=86_400), help = "help-restart-wait")]
+    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = crate::when::seconds(5..=86_400), help = "help-restart-wait")]
     wait: u64,
     #[arg(long, help = "help-restart-dry-run")]
     dry_run: bool,

@@ -65,7 +65,7 @@ pub(crate) struct StatusArgs {
     check: bool,
     #[arg(short = 'W', long = "watch", help = "help-status-watch")]
     watch: bool,
-    #[arg(short = 'w', long, value_name = "SEC", value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-status-interval")]
+    #[arg(short = 'w', long, value_name = "SEC", value_parser = when::seconds(1..=86_400), help = "help-status-interval")]
     interval: Option<u64>,
 }
 

@@ -271,6 +271,7 @@ cli-every-node-certificate-from-current = every node has a certificate from the 
 cli-holiday-mm-dd = a holiday is MM-DD, DD/MM or a date
 cli-cluster-no-such-holiday = the cluster has no such holiday
 cli-time-from-1s-to-1h = a time from 1s to 1h, such as 30min
+cli-seconds-within = a duration of { $min } to { $max } seconds, such as 20, 20s or 5min
 cli-time-of-at-most-366d = a time of at most 366d, such as 6h or 7d, or 0
 cli-size-of-at-least-1mib = a size of at least 1MiB, such as 500MiB, 100GiB or 2TiB
 cli-name-1-to-32-lowercase = a name has 1 to 32 lowercase letters, digits and hyphens, and no hyphen first

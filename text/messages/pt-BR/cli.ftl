@@ -309,6 +309,7 @@ cli-every-node-certificate-from-current = todos os nós já usam a raiz atual: c
 cli-holiday-mm-dd = um feriado é DD/MM, MM-DD ou uma data
 cli-cluster-no-such-holiday = o cluster não tem este feriado
 cli-time-from-1s-to-1h = um prazo de 1s a 1h, como 30min
+cli-seconds-within = uma duração de { $min } a { $max } segundos, como 20, 20s ou 5min
 cli-time-of-at-most-366d = um prazo de até 366d, como 6h ou 7d, ou 0
 cli-size-of-at-least-1mib = um tamanho de pelo menos 1MiB, como 500MiB, 100GiB ou 2TiB
 cli-name-1-to-32-lowercase = um nome tem de 1 a 32 letras minúsculas, dígitos e hifens, e não começa com hífen

@@ -45,7 +45,7 @@ pub(crate) struct PutArgs {
     id: Option<String>,
     #[arg(long, value_name = "TEXT", help = "help-file-put-remarks")]
     remarks: Option<String>,
-    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-image-put-wait")]
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = crate::when::seconds(1..=86_400), help = "help-image-put-wait")]
     wait: u64,
 }
 
