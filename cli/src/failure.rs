@@ -496,9 +496,15 @@ impl Failure {
             Error::Invalid(answer) => Self::Invalid { why: why(&answer) },
             Error::Denied(answer) => Self::Denied { why: why(&answer) },
             Error::NotFound(answer) => Self::NotThere { why: why(&answer) },
-            // A node that is cut off says why it accepts no provisional work.
+            // These refusals have their own remedies: a cut-off node accepts no provisional work, or a disk takes no image.
             Error::Unavailable(answer)
-                if matches!(answer.code, Some(code::NEEDS_MAJORITY..=code::CUT_OFF_TOO_LONG)) =>
+                if matches!(
+                    answer.code,
+                    Some(
+                        code::NEEDS_MAJORITY
+                            ..=code::CUT_OFF_TOO_LONG | code::CANNOT_STORE_IMAGES | code::CHUNK_DISK_FULL
+                    )
+                ) =>
             {
                 Self::of_lead(Error::Unavailable(answer))
             }

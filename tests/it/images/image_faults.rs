@@ -8,12 +8,13 @@ use crate::support::gallery::{
 use crate::support::world::{SOFTWARE, World, code, id};
 use bytes::Bytes;
 use futures_util::StreamExt;
-use plantao_client::images::Progress;
+use plantao_client::images::{Progress, PutOptions};
 use plantao_proto::public::v1::{self as wire, MediaType};
 use plantao_tests::benchmark::within;
 use plantao_tests::wait::until;
 use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::Notify;
 use tonic::Code;
 
@@ -108,6 +109,11 @@ pub(crate) async fn a_full_disk_is_told_and_costs_nothing_else(world: &mut World
     begin(world, &new, bytes.len() as u64).await.unwrap();
     let full = send(&mut client(world, "jardins"), new.upload_id, chunks(&bytes)).await.unwrap_err();
     assert_eq!((full.code(), number(&full)), (Code::ResourceExhausted, Some("2402")), "{full}");
+    // The client gives up between two attempts, and still names the node's reason.
+    let options = PutOptions { patience: Duration::from_secs(3), ..PutOptions::default() };
+    let large = (image(world, patient, agreed, MediaType::Dicom), Arc::new(dicom(92, 9 * MIB)));
+    let stalled = world.through("jardins").put_image_with(&large.0, large.1, &options, |_| {}).await.unwrap_err();
+    assert_eq!(stalled.code(), Some(2402), "{stalled}");
     // The node keeps serving, and has no half-written file.
     let incoming = world.network.node("jardins").data_dir().join("chunks/incoming");
     assert_eq!(fs::read_dir(incoming).unwrap().count(), 0);
@@ -233,7 +239,7 @@ pub(crate) async fn a_read_does_not_wait_for_a_node_that_stands_still(world: &Wo
     let (_, found) = read.unwrap();
     assert!(found == bytes);
     // Waiting for the stalled node alone would take 30 s for one chunk, and then find no copy.
-    within("the read", took, std::time::Duration::from_secs(28));
+    within("the read", took, Duration::from_secs(28));
     world.network.leader().await;
 }
 

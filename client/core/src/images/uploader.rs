@@ -91,6 +91,8 @@ pub(super) struct Uploader<'a> {
     moved: Instant,
     /// The last error that left open whether the image is committed.
     doubtful: Option<Box<Answer>>,
+    /// The last error since the upload made progress. A node's refusal says more than another node's silence, so it stays.
+    obstacle: Option<Box<Answer>>,
 }
 
 impl<'a> Uploader<'a> {
@@ -119,6 +121,7 @@ impl<'a> Uploader<'a> {
             failures: 0,
             moved: Instant::now(),
             doubtful: None,
+            obstacle: None,
         }
     }
 
@@ -183,7 +186,7 @@ impl<'a> Uploader<'a> {
             return Err(Error::Protocol("an upload with a different chunk size").into());
         }
         if upload.next_sequence > self.next {
-            self.moved = Instant::now();
+            (self.moved, self.obstacle) = (Instant::now(), None);
         }
         if upload.next_sequence < self.next {
             self.losses += 1;
@@ -249,7 +252,7 @@ impl<'a> Uploader<'a> {
     /// Asks a node for the upload's status, and begins again if the upload is closed or unknown.
     async fn look(&mut self) -> Result<(), PutError> {
         if self.moved.elapsed() > self.options.patience {
-            return Err(Error::Protocol("an upload that makes no progress").into());
+            return Err(self.stalled().into());
         }
         match self.cluster.upload_status(self.upload).await {
             Ok(upload) => {
@@ -262,6 +265,11 @@ impl<'a> Uploader<'a> {
             Err(Error::NotFound(_)) => self.begin().await,
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Returns the error of an upload that has made no progress for too long.
+    fn stalled(&mut self) -> Error {
+        self.obstacle.take().map_or(Error::Protocol("an upload that makes no progress"), Error::Unavailable)
     }
 
     /// Turns the final error into an *unknown* outcome if an earlier finish request may have been applied. A node's definite
@@ -286,6 +294,9 @@ impl<'a> Uploader<'a> {
     /// Chooses the next step after a failed call, and fails over to the next endpoint if that may help.
     fn judge(&mut self, status: &Status, at: usize) -> Step {
         let answer = Box::new(Answer::from_status(status, self.cluster.endpoint(at).address()));
+        if answer.code.is_some() || self.obstacle.as_ref().is_none_or(|known| known.code.is_none()) {
+            self.obstacle = Some(answer.clone());
+        }
         if answer.code.is_some_and(|code| CODES_RESUME.contains(&code)) {
             return Step::Look;
         }
@@ -293,7 +304,7 @@ impl<'a> Uploader<'a> {
             Code::InvalidArgument | Code::Unimplemented => Step::End(Error::Invalid(answer)),
             Code::Unauthenticated | Code::PermissionDenied => Step::End(Error::Denied(answer)),
             Code::NotFound => Step::Look,
-            _ if self.moved.elapsed() > self.options.patience => Step::End(Error::Unavailable(answer)),
+            _ if self.moved.elapsed() > self.options.patience => Step::End(self.stalled()),
             _ => {
                 self.failures = self.failures.saturating_add(1);
                 self.cluster.leave(at);
@@ -321,7 +332,7 @@ impl<'a> Uploader<'a> {
                     response.into_inner().upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))?;
                 // Without this check, the client would retry for ever against a node that responds but accepts no chunk.
                 if upload.next_sequence <= first && self.moved.elapsed() > self.options.patience {
-                    return Err(Error::Protocol("an upload that accepts no data").into());
+                    return Err(self.stalled().into());
                 }
                 Ok(Some(upload))
             }
