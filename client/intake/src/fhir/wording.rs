@@ -57,7 +57,7 @@ const OTHER_SENSES: &[&str] = &[
 const GENERAL: &[&str] = &[
     "termo", "de", "do", "da", "e", "para", "consentimento", "informado", "livre", "esclarecido", "tcle", "autorizacao", "geral",
     "paciente", "privacidade", "lgpd", "dados", "pessoais", "saude", "consent", "informed", "patient", "privacy", "general", "form",
-    "document",
+    "document", "aviso", "politica", "notice", "policy",
 ];
 
 /// The purposes of a consent, as read from a code or a text.

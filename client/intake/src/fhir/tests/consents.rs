@@ -91,6 +91,14 @@ fn purposes_are_read_from_codes_and_from_words() {
 }
 
 #[test]
+fn a_privacy_notice_says_no_more_than_its_scope() {
+    for text in ["aviso de privacidade", "Política de Privacidade", "Privacy notice"] {
+        let consent = consent(&called(text));
+        assert_eq!((consent.answer, consent.is_treatment_assumed), (Answer::Given, true), "{text}");
+    }
+}
+
+#[test]
 fn words_that_are_not_understood_grant_nothing() {
     for members in [
         called("Autorização de uso de imagem pela clínica"),
