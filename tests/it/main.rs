@@ -280,6 +280,12 @@ async fn a_network_changes_its_members() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_node_joins_by_mistake() {
+    members::a_node_that_is_removed_right_after_joining_stops(&mut World::start(&[]).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_network_is_upgraded_node_by_node() {
     let mut world = upgrade::a_network_of_the_old_program().await;
     let load = upgrade::a_load(&world).await;

@@ -427,3 +427,18 @@ pub(crate) async fn nothing_was_lost(world: &World, load: Load, images: &[(Id, B
         reads_back(world, *id, bytes, &["jardins2"]).await;
     }
 }
+
+/// The node posts its farewell key about a second after it has caught up, so this removal usually comes first.
+pub(crate) async fn a_node_that_is_removed_right_after_joining_stops(world: &mut World) {
+    let network = &mut world.network;
+    network.add(NodeSpec { voter: false, ..NodeSpec::unit("lapa") }).await;
+    let node_id = network.status("lapa").await.unwrap().node_id;
+    let changes = vec![MemberChange { node_id, to: Standing::Removed.into() }];
+    let request = ChangeMembersRequest { changes, reason: "engano".into(), accept_loss: true, ..Default::default() };
+    decide(network, &THREE, &request).await;
+    let mark = network.node("lapa").data_dir().join("removed");
+    until("the removed node to stop", || async {
+        if mark.exists() && network.status("lapa").await.is_err() { Ok(()) } else { Err(network.log("lapa")) }
+    })
+    .await;
+}

@@ -40,6 +40,7 @@ pub(crate) fn closed_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterT
 pub struct Farewell {
     locks: Locks,
     tls: ClientTls,
+    /// Empty if this node has posted no farewell key.
     members: Vec<KeeperAddress>,
     /// The lowest node id that this node does not know. Nodes from this id on joined later.
     next_node: u64,
@@ -56,7 +57,7 @@ impl Farewell {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
         for _ in 0..CONFIRMATIONS_MAX {
-            if self.ask(true).await.contains(&true) {
+            if self.members.is_empty() || self.ask(true).await.contains(&true) {
                 return;
             }
             sleep(LOOK_EVERY).await;
@@ -129,8 +130,14 @@ impl Locks {
             others.map(|one| KeeperAddress { node: one.id, name: one.member.name, address: one.member.peer_address });
         let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.0);
         let farewell = Farewell { locks: self.clone(), tls, members: members.collect(), next_node };
-        let answers =
-            if Fact::FarewellKey(own).read(self.view())?.is_some() { farewell.ask(false).await } else { Vec::new() };
+        if Fact::FarewellKey(own).read(self.view())?.is_none() {
+            // No member answers a node that was removed before it had posted its key, so its own rows must do.
+            let status = self.requests().consensus().status();
+            let may_vote = status.member(own.0).is_some_and(|member| member.voter || status.changing);
+            let has_left = is_removed(self.view(), own.0) && !may_vote;
+            return Ok(has_left.then_some(Farewell { members: Vec::new(), ..farewell }));
+        }
+        let answers = farewell.ask(false).await;
         // The node counts as removed only if no responding member disagrees.
         Ok((answers.contains(&true) && !answers.contains(&false)).then_some(farewell))
     }
