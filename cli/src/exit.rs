@@ -99,7 +99,7 @@ impl Exit {
             // A check refused a switchover. Timeouts are not in this range, because there may be no leader afterwards.
             2601..=2605 | 2608..=2619 => Self::Refused,
             1721..=1723 | 1731..=1733 | 2621 | 2623 | 2624 | 2626 | 2631 | 2632 | 2641..=2644 | 2654 => Self::Refused,
-            1724 | 1741 | 2622 | 9084 => Self::Busy,
+            1705 | 1724 | 1741 | 2622 | 9084 => Self::Busy,
             1103 | 1702 | 1205..=1208 | 1401..=1403 | 2653 => Self::Usage,
             1201 | 1212 | 1628 | 2655 | 9083 => Self::NotFound,
             1202 | 1204 | 1211 | 1608 | 2402 | 2403 => Self::Busy,
@@ -131,7 +131,7 @@ impl Exit {
             9020 | 9050 | 9053 => Self::Unknown,
             9021 | 9071..=9076 | 9091 => Self::Partial,
             9024..=9026 | 9036 | 9081 | 9086 | 9087 => Self::Integrity,
-            9035 => Self::GoalNotMet,
+            9035 | 9049 => Self::GoalNotMet,
             // One node is temporarily unavailable. A command ends with such a code only if no other node could serve it either.
             2001..=3999 => Self::NoLeader,
             _ => Self::Failed,

@@ -521,4 +521,11 @@ pub enum Rejection {
     #[n(174)]
     #[error("{}", Phrase("code-NEEDS_MANAGER"))]
     NeedsManager,
+    /// This other node is under maintenance, and only one may be at a time.
+    #[n(175)]
+    #[error("{}", text!("code-OTHER_MAINTENANCE.detail", node))]
+    OtherMaintenance {
+        #[n(0)]
+        node: NodeId,
+    },
 }

@@ -9,11 +9,15 @@ use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
-use plantao_message::{Phrase, Text, text};
+use plantao_message::{Phrase, Text, code, text};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
-use plantao_proto::admin::v1::{Nothing, ScheduledSwitchover, SetLeadPolicyRequest};
+use plantao_proto::admin::v1::{NodeMaintenance, Nothing, ScheduledSwitchover, SetLeadPolicyRequest};
 use plantao_text::{Lang, say};
 use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const LOOK_EVERY: Duration = Duration::from_millis(300);
 
 /// Whom, why, and whether to ask.
 #[derive(Debug, Args)]
@@ -38,6 +42,26 @@ pub(crate) struct Consent {
 pub(crate) struct Until {
     #[arg(long, value_name = "TIME", help = "help-lead-until")]
     until: String,
+    #[command(flatten)]
+    consent: Consent,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StartArgs {
+    #[arg(value_name = "NODE", help = "help-lead-maintenance-node")]
+    node: Option<String>,
+    #[arg(long, requires = "node", help = "help-lead-maintenance-force")]
+    force: bool,
+    #[command(flatten)]
+    window: Until,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StopArgs {
+    #[arg(value_name = "NODE", help = "help-lead-maintenance-node")]
+    node: Option<String>,
+    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = when::seconds(0..=86_400), requires = "node", help = "help-lead-maintenance-wait")]
+    wait: u64,
     #[command(flatten)]
     consent: Consent,
 }
@@ -69,9 +93,9 @@ pub(crate) enum NodeCommand {
 #[derive(Debug, Subcommand)]
 pub(crate) enum MaintenanceCommand {
     #[command(about = "help-lead-start")]
-    Start(Until),
+    Start(StartArgs),
     #[command(about = "help-lead-stop")]
-    Stop(Consent),
+    Stop(StopArgs),
 }
 
 /// Runs a command about one node.
@@ -114,20 +138,73 @@ pub(crate) async fn resume(consent: Consent, session: &Session) -> Result<Exit, 
     change_policy(&cluster, session, &label, wanted).await
 }
 
-/// Begins or ends a maintenance window of the cluster.
+/// Begins or ends the maintenance of one node, or of the whole cluster.
 pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let wanted = match command {
-        MaintenanceCommand::Start(args) => {
-            let at = session.zone.ahead(&args.until)?;
-            let say = text!("lead-maintained", until = session.zone.minute(at, session.out.lang));
-            Wanted { change: Change::MaintenanceUntilMs(at), say, consent: args.consent }
-        }
-        MaintenanceCommand::Stop(consent) => {
-            Wanted { change: Change::StopMaintenance(Nothing {}), say: text!("lead-maintenance-over"), consent }
-        }
+    match command {
+        MaintenanceCommand::Start(args) => start_maintenance(args, session).await,
+        MaintenanceCommand::Stop(args) => stop_maintenance(args, session).await,
+    }
+}
+
+async fn start_maintenance(args: StartArgs, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, label), Until { until, consent }) = (session.admin()?, args.window);
+    let until_ms = session.zone.ahead(&until)?;
+    let until = session.zone.minute(until_ms, session.out.lang);
+    let Some(node) = args.node else {
+        let (change, say) = (Change::MaintenanceUntilMs(until_ms), text!("lead-maintained", until));
+        return change_policy(&cluster, session, &label, Wanted { change, say, consent }).await;
     };
-    change_policy(&cluster, session, &label, wanted).await
+    let (node_id, node) = find(&network(&cluster).await?, &node)?;
+    let change = Change::NodeMaintenance(NodeMaintenance { node_id, until_ms, force: args.force });
+    let wanted = Wanted { change, say: text!("lead-node-maintained", node, until), consent };
+    wanted.confirm(session, &label)?;
+    let (facts, changed) = wanted.send(&cluster).await?;
+    let has_moved = |now: &Status| now.leader.as_ref().is_some_and(|leader| leader.id != node_id);
+    if !wait_for(&cluster, session.patience(), has_moved).await {
+        let why = text!("lead-not-moved", node).to_string();
+        return Err(Failure::Guard { code: code::NO_CANDIDATE, why, help: None });
+    }
+    session.out.report(&facts.view(session.out.lang, changed))?;
+    session.out.note(&text!("lead-may-switch-off", node));
+    Ok(Exit::Done)
+}
+
+async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let Some(node) = node else {
+        let wanted =
+            Wanted { change: Change::StopMaintenance(Nothing {}), say: text!("lead-maintenance-over"), consent };
+        let exit = change_policy(&cluster, session, &label, wanted).await?;
+        let moment = |at| session.zone.minute(at, session.out.lang);
+        if let Some(left) = network(&cluster).await.ok().and_then(|now| now.node_maintenance(&moment)) {
+            session.out.note(&left);
+        }
+        return Ok(exit);
+    };
+    let (node_id, node) = find(&network(&cluster).await?, &node)?;
+    let wanted = Wanted { change: Change::UndrainNodeId(node_id), say: text!("lead-node-returns", node), consent };
+    wanted.confirm(session, &label)?;
+    // The window ends after the wait, so that a server that is still starting causes no e-mail.
+    let is_back = wait_for(&cluster, Duration::from_secs(wait), |now| now.can_rely_on(node_id)).await;
+    let (facts, changed) = wanted.send(&cluster).await?;
+    if !is_back {
+        let why = text!("lead-not-back", node, seconds = wait).to_string();
+        return Err(Failure::Guard { code: code::NOT_BACK, why, help: None });
+    }
+    session.out.report(&Facts { action: "maintenance_stop", ..facts }.view(session.out.lang, changed))?;
+    Ok(Exit::Done)
+}
+
+/// Whether the status meets `condition` within `limit`.
+async fn wait_for(cluster: &Cluster, limit: Duration, condition: impl Fn(&Status) -> bool) -> bool {
+    let until = Instant::now() + limit;
+    while !network(cluster).await.is_ok_and(|now| condition(&now)) {
+        if Instant::now() >= until {
+            return false;
+        }
+        sleep(LOOK_EVERY).await;
+    }
+    true
 }
 
 /// Schedules a switchover. The cluster checks its safety at the scheduled time.
@@ -162,6 +239,21 @@ struct Wanted {
     consent: Consent,
 }
 
+impl Wanted {
+    fn confirm(&self, session: &Session, label: &str) -> Result<(), Failure> {
+        session.out.note(&text!("cli-planned", say = self.say));
+        session.confirm(self.consent.yes, &text!("cli-ask", label))
+    }
+
+    /// Sends the change to the leader. Also returns whether it changed anything.
+    async fn send(self, cluster: &Cluster) -> Result<(Facts, bool), Failure> {
+        let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+        let facts = Facts::of(&self.change);
+        let request = SetLeadPolicyRequest { reason: self.consent.reason, change: Some(self.change) };
+        Ok((facts, leader.set_lead_policy(request).await.map_err(Failure::of_lead)?.changed))
+    }
+}
+
 async fn network(cluster: &Cluster) -> Result<Status, Failure> {
     let asked = status::ask(cluster).await;
     Status::merge(&asked).ok_or_else(|| Failure::Connect {
@@ -176,13 +268,9 @@ fn find(network: &Status, text: &str) -> Result<(u64, String), Failure> {
 }
 
 async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted: Wanted) -> Result<Exit, Failure> {
-    session.out.note(&text!("cli-planned", say = wanted.say));
-    session.confirm(wanted.consent.yes, &text!("cli-ask", label))?;
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let facts = Facts::of(&wanted.change);
-    let request = SetLeadPolicyRequest { reason: wanted.consent.reason, change: Some(wanted.change) };
-    let done = leader.set_lead_policy(request).await.map_err(Failure::of_lead)?;
-    session.out.report(&facts.view(session.out.lang, done.changed))?;
+    wanted.confirm(session, label)?;
+    let (facts, changed) = wanted.send(cluster).await?;
+    session.out.report(&facts.view(session.out.lang, changed))?;
     Ok(Exit::Done)
 }
 
@@ -203,6 +291,7 @@ impl Facts {
             Change::UndrainNodeId(id) => node("undrain", *id),
             Change::PauseUntilMs(ms) => Self { at_ms: Some(*ms), ..plain("pause") },
             Change::MaintenanceUntilMs(ms) => Self { at_ms: Some(*ms), ..plain("maintenance_start") },
+            Change::NodeMaintenance(it) => Self { at_ms: Some(it.until_ms), ..node("maintenance_start", it.node_id) },
             Change::Schedule(wanted) => Self { at_ms: Some(wanted.at_ms), ..node("schedule", wanted.to_node_id) },
             Change::Resume(_) => plain("resume"),
             Change::StopMaintenance(_) => plain("maintenance_stop"),

@@ -395,12 +395,20 @@ impl Status {
             let at = moment(schedule.at_ms);
             if schedule.missed { text!("lead-schedule-missed", to, at) } else { text!("lead-scheduled-line", to, at) }
         }));
-        told.extend(self.lead.drained_node_ids.iter().map(|id| text!("lead-drained-line", node = name(*id))));
+        told.extend(self.node_maintenance(moment));
+        let drained = self.lead.drained_node_ids.iter().filter(|id| **id != self.lead.maintained_node_id);
+        told.extend(drained.map(|id| text!("lead-drained-line", node = name(*id))));
         let home = self.lead.preferred_node_id;
         if home != 0 && self.leader.as_ref().is_some_and(|leader| leader.id != home) {
             told.push(text!("lead-preferred-line", node = Some(name(home))));
         }
         told
+    }
+
+    /// Describes the maintenance of a member, if there is one.
+    pub(crate) fn node_maintenance(&self, moment: &dyn Fn(i64) -> String) -> Option<Text> {
+        let (node, window) = (self.node(self.lead.maintained_node_id)?.name(), self.lead.node_maintenance.as_ref()?);
+        Some(text!("lead-node-maintained", node, until = moment(window.until_ms)))
     }
 
     /// During a pause with a running majority, returns the node that an operator can get elected: the node with the longest log,

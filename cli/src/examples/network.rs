@@ -7,6 +7,8 @@ use crate::exit::Exit::{
 };
 
 const MOVE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
+const MAINTENANCE: &[Exit] =
+    &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, GoalNotMet, Busy, Connect, Interrupted];
 const ATTACH: &[Exit] =
     &[Done, Failed, Usage, Partial, Refused, NotFound, Denied, Integrity, Busy, Connect, Interrupted];
 const COPY: &[Exit] = &[Done, Failed, Usage, Refused, NotFound, Integrity, Busy];
@@ -61,14 +63,14 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of("node drain", "plantao node drain moema", "plantao node drain moema --reason 'troca de disco' --yes", POLICY),
     of("node undrain", "plantao node undrain moema", "plantao node undrain moema --yes -o json", POLICY),
     of("node prefer", "plantao node prefer centro", "plantao node prefer --none --yes", POLICY),
-    of("maintenance", "plantao maintenance start --until '2026-11-24 18:00'", "plantao maintenance stop", POLICY),
+    of("maintenance", "plantao maintenance start moema --until 2h", "plantao maintenance stop moema", MAINTENANCE),
     of(
         "maintenance start",
-        "plantao maintenance start --until '2026-11-24 18:00'",
-        "plantao maintenance start --until 2026-11-24T18:00-03:00 --reason 'novo roteador' --yes",
-        POLICY,
+        "plantao maintenance start moema --until 2h --reason 'troca de nobreak'",
+        "plantao maintenance start --until 2026-11-24T18:00-03:00 --reason 'obra no prédio' --yes",
+        MAINTENANCE,
     ),
-    of("maintenance stop", "plantao maintenance stop", "plantao maintenance stop --yes -o json", POLICY),
+    of("maintenance stop", "plantao maintenance stop moema", "plantao maintenance stop --yes -o json", MAINTENANCE),
     of(
         "history",
         "plantao history -n 20",

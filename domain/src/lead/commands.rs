@@ -1,8 +1,11 @@
 //! Commands about leadership: leaders record changes of leader, and operators set the policy for transfers.
 
-use super::rows::{self, HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, Pause, Schedule};
+use super::rows::{
+    self, HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, NodeMaintenance, Pause, Schedule,
+};
 use crate::bounds::{reason, times};
 use crate::id::{ActorId, NodeId};
+use crate::level::{LEVEL_8, LEVEL_FIRST};
 use crate::members;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{Edit, delete, put};
@@ -57,7 +60,7 @@ pub enum LeadChange {
         #[n(0)]
         node: NodeId,
     },
-    /// Lets a drained node be the leader again.
+    /// Lets a drained node be the leader again, and ends its maintenance.
     #[n(6)]
     Undrain {
         #[n(0)]
@@ -75,6 +78,15 @@ pub enum LeadChange {
     /// Cancels the scheduled switchover.
     #[n(8)]
     CancelSchedule,
+    /// Starts or extends the maintenance of one node, for at most [`PAUSE_MS_MAX`]. Rejected during that of another member.
+    #[n(9)]
+    StartNodeMaintenance {
+        #[n(0)]
+        node: NodeId,
+        /// The exclusive end of the window.
+        #[n(1)]
+        until: ClusterTime,
+    },
 }
 
 impl LeadChange {
@@ -83,7 +95,7 @@ impl LeadChange {
         match self {
             Self::Prefer { node } => *node,
             Self::Schedule { to, .. } => *to,
-            Self::Drain { node } | Self::Undrain { node } => Some(*node),
+            Self::Drain { node } | Self::Undrain { node } | Self::StartNodeMaintenance { node, .. } => Some(*node),
             Self::Pause { .. }
             | Self::Resume
             | Self::StartMaintenance { .. }
@@ -160,7 +172,7 @@ impl Rule for BeginHandover<'_> {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (to, term, cause) = (*self.to, *self.term, *self.cause);
-        may_lead(case.view, to)?;
+        may_lead(case.view, to, case.at)?;
         let row = HandoverRow { to, term, cause, reason: self.reason.to_owned(), by: case.actor.id, at: case.at };
         let mut changes = Changes::new();
         put(&mut changes, rows::handover_key(), &row);
@@ -180,10 +192,16 @@ impl Rule for SetLead<'_> {
         Ok(Right::new(Module::Cluster, Action::Amend, object))
     }
 
+    fn level(&self) -> u32 {
+        if matches!(self.change, LeadChange::StartNodeMaintenance { .. }) { LEVEL_8 } else { LEVEL_FIRST }
+    }
+
     fn check_limits(&self) -> Result<(), Rejection> {
         reason(self.reason)?;
         match self.change {
-            LeadChange::Pause { until } | LeadChange::StartMaintenance { until } => times(&[*until]),
+            LeadChange::Pause { until }
+            | LeadChange::StartMaintenance { until }
+            | LeadChange::StartNodeMaintenance { until, .. } => times(&[*until]),
             LeadChange::Schedule { at, .. } => times(&[*at]),
             _ => Ok(()),
         }
@@ -201,7 +219,7 @@ impl Rule for SetLead<'_> {
     }
 }
 
-/// Cancels the author's schedule, pause and maintenance window. Drains and the preferred leader stay: they have no author and no
+/// Cancels the author's schedule, pause and maintenance windows. Drains and the preferred leader stay: they have no author and no
 /// end.
 pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     let before = rows::lead_policy(edit)?;
@@ -209,6 +227,7 @@ pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) 
     policy.schedule.take_if(|schedule| schedule.by == author);
     policy.pause.take_if(|pause| pause.by == author);
     policy.maintenance.take_if(|maintenance| maintenance.by == author);
+    policy.node_maintenance.take_if(|maintenance| maintenance.window.by == author);
     if policy != before {
         edit.put(rows::lead_policy_key(), &policy);
     }
@@ -216,9 +235,9 @@ pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) 
 }
 
 /// Rejects a node that is unknown or drained.
-fn may_lead(view: &dyn View, node: NodeId) -> Result<(), Stop> {
+fn may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), Stop> {
     known(view, node)?;
-    if rows::lead_policy(view)?.is_drained(node) {
+    if rows::lead_policy(view)?.is_drained(node, at) {
         return Err(Rejection::Drained { node }.into());
     }
     Ok(())
@@ -240,7 +259,7 @@ fn changed(
     let mut policy = before.clone();
     let pause = |until: ClusterTime| {
         within(at, until, PAUSE_MS_MAX)?;
-        Ok::<_, Rejection>(Some(Pause { since: at, until, reason: reason.to_owned(), by: actor.id }))
+        Ok::<_, Rejection>(Pause { since: at, until, reason: reason.to_owned(), by: actor.id })
     };
     match change {
         LeadChange::Prefer { node: None } => policy.preferred = None,
@@ -248,12 +267,12 @@ fn changed(
             if !known(view, *node)? {
                 return Err(Rejection::Keyless { node: *node }.into());
             }
-            may_lead(view, *node)?;
+            may_lead(view, *node, at)?;
             policy.preferred = Some(*node);
         }
-        LeadChange::Pause { until } => policy.pause = pause(*until)?,
+        LeadChange::Pause { until } => policy.pause = Some(pause(*until)?),
         LeadChange::Resume => policy.pause = None,
-        LeadChange::StartMaintenance { until } => policy.maintenance = pause(*until)?,
+        LeadChange::StartMaintenance { until } => policy.maintenance = Some(pause(*until)?),
         LeadChange::StopMaintenance => policy.maintenance = None,
         LeadChange::Drain { node } => {
             known(view, *node)?;
@@ -264,10 +283,22 @@ fn changed(
                 policy.drained.insert(place, *node);
             }
         }
-        LeadChange::Undrain { node } => policy.drained.retain(|drained| drained != node),
+        LeadChange::Undrain { node } => {
+            policy.drained.retain(|drained| drained != node);
+            policy.node_maintenance.take_if(|maintenance| maintenance.node == *node);
+        }
+        LeadChange::StartNodeMaintenance { node, until } => {
+            known(view, *node)?;
+            if let Some(other) = before.maintained_node(at).filter(|other| other != node)
+                && !members::layout::is_removed(view, other)?
+            {
+                return Err(Rejection::OtherMaintenance { node: other }.into());
+            }
+            policy.node_maintenance = Some(NodeMaintenance { node: *node, window: pause(*until)? });
+        }
         LeadChange::Schedule { at: time, to } => {
             if let Some(to) = to {
-                may_lead(view, *to)?;
+                may_lead(view, *to, at)?;
             }
             within(at, *time, SCHEDULE_MS_MAX)?;
             if before.schedule.as_ref().is_some_and(|waiting| !waiting.is_missed(at)) {

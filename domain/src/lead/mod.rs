@@ -14,5 +14,6 @@ pub(crate) use commands::{BeginHandover, SetLead, end_orders_by};
 
 pub use commands::{DRAINED_MAX, HISTORY_MAX, LeadChange, PAUSE_MS_MAX, SCHEDULE_MS_MAX};
 pub use rows::{
-    HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, Pause, SCHEDULE_WINDOW_MS, Schedule,
+    HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, NodeMaintenance, Pause,
+    SCHEDULE_WINDOW_MS, Schedule,
 };

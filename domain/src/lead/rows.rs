@@ -11,6 +11,7 @@ use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
 
 /// A scheduled switchover is still attempted this long after its time. After that, it counts as missed.
 pub const SCHEDULE_WINDOW_MS: i64 = 10 * 60 * 1000;
@@ -145,6 +146,15 @@ pub struct Pause {
     pub by: ActorId,
 }
 
+/// The maintenance of one node. During the window the node is drained, and its absence is expected.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NodeMaintenance {
+    #[n(0)]
+    pub node: NodeId,
+    #[n(1)]
+    pub window: Pause,
+}
+
 /// A scheduled switchover.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Schedule {
@@ -176,6 +186,9 @@ pub struct LeadPolicy {
     /// Nodes that do not lead while another node can. Sorted, without duplicates.
     #[n(4)]
     pub drained: Vec<NodeId>,
+    /// From level 8. There is only one, so two operators cannot each rely on the node that the other switches off.
+    #[n(5)]
+    pub node_maintenance: Option<NodeMaintenance>,
 }
 
 impl Pause {
@@ -208,8 +221,18 @@ impl LeadPolicy {
         self.maintenance.as_ref().is_some_and(|pause| pause.holds(at))
     }
 
-    pub fn is_drained(&self, node: NodeId) -> bool {
-        self.drained.contains(&node)
+    /// Returns the node that is under maintenance at `at`.
+    pub fn maintained_node(&self, at: ClusterTime) -> Option<NodeId> {
+        self.node_maintenance.as_ref().filter(|it| it.window.holds(at)).map(|it| it.node)
+    }
+
+    /// Returns the nodes that are drained at `at`, including the one under maintenance.
+    pub fn drained_nodes(&self, at: ClusterTime) -> BTreeSet<NodeId> {
+        self.drained.iter().copied().chain(self.maintained_node(at)).collect()
+    }
+
+    pub fn is_drained(&self, node: NodeId, at: ClusterTime) -> bool {
+        self.drained_nodes(at).contains(&node)
     }
 }
 

@@ -44,6 +44,7 @@ impl Rejection {
             Self::TooFarAhead => code::TOO_FAR_AHEAD,
             Self::AlreadyScheduled => code::ALREADY_SCHEDULED,
             Self::Keyless { .. } => code::NODE_WITHOUT_ROOT_KEY,
+            Self::OtherMaintenance { .. } => code::OTHER_MAINTENANCE,
             Self::TooFewVoters { .. } => code::TOO_FEW_VOTERS,
             Self::NodeRemoved => code::NODE_REMOVED,
             Self::NothingStaged => code::NOTHING_STAGED,

@@ -170,6 +170,7 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
                 LeadChange::Schedule { at: until, to: None },
                 LeadChange::Pause { until },
                 LeadChange::StartMaintenance { until },
+                LeadChange::StartNodeMaintenance { node: plantao_domain::NodeId(1), until },
             ] {
                 world.send_as(operator, Command::SetLead { change, reason: "obra".into() });
             }
@@ -181,12 +182,18 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
     assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
     let orders = |world: &World| {
         let (lead, computer) = (rows::lead_policy(&world.rows).unwrap(), computers::row(world));
-        [computer.pruning_until.is_some(), lead.schedule.is_some(), lead.pause.is_some(), lead.maintenance.is_some()]
+        [
+            computer.pruning_until.is_some(),
+            lead.schedule.is_some(),
+            lead.pause.is_some(),
+            lead.maintenance.is_some(),
+            lead.node_maintenance.is_some(),
+        ]
     };
     done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("visitante")]))]);
-    assert_eq!(orders(&world), [true; 4]);
+    assert_eq!(orders(&world), [true; 5]);
     done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("notebook")]))]);
-    assert_eq!(orders(&world), [false; 4]);
+    assert_eq!(orders(&world), [false; 5]);
     let is_open = |n| {
         let link = rows::person(&world.rows, person(n)).unwrap().unwrap().access.invitation;
         (link.is_some(), rows::join_token(&world.rows, &tag(n)).unwrap().is_some())

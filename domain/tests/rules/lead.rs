@@ -12,10 +12,13 @@ use plantao_domain::*;
 
 /// A cluster of node 1 and node 2, both with keys, and node 3 without.
 pub(crate) fn two_nodes() -> World {
-    let mut world = World::new();
+    with_two_more(World::new(), None)
+}
+
+fn with_two_more(mut world: World, level: Option<u32>) -> World {
     for (n, keyed) in [(2, true), (3, false)] {
         world.send(Command::CreateJoinToken { token: tag(n), not_after: time(START + 9 * HOUR), keyed, voter: true });
-        world.send(Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level: None });
+        world.send(Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level });
     }
     world
 }
@@ -69,6 +72,15 @@ pub(crate) fn lead_samples() -> Vec<Command> {
     ]
 }
 
+fn maintain(node: u64, hours: i64) -> Command {
+    set(LeadChange::StartNodeMaintenance { node: NodeId(node), until: time(START + hours * HOUR) })
+}
+
+/// Returns the samples of level 8, with the cluster that accepts them.
+pub(crate) fn node_maintenance() -> (World, Vec<Command>) {
+    (with_two_more(World::begun_at(8), Some(8)), vec![maintain(2, 5)])
+}
+
 /// Provokes each rejection of the leadership commands, and returns their error codes.
 pub(crate) fn refusals() -> Vec<u32> {
     let at = |hours| time(START + hours * HOUR);
@@ -90,7 +102,36 @@ pub(crate) fn refusals() -> Vec<u32> {
         other => panic!("not refused: {other:?}"),
     });
     assert_eq!(world.objects(), before, "nothing changed");
-    codes.into()
+    let (mut world, _) = node_maintenance();
+    world.send(maintain(2, 5));
+    let Outcome::Rejected(second) = world.send(maintain(3, 5)) else { panic!("not refused") };
+    codes.into_iter().chain([second.code()]).collect()
+}
+
+#[test]
+fn one_node_at_a_time_is_under_maintenance_and_is_drained_until_it_ends() {
+    let too_low = rejected(Rejection::LevelTooLow { needs: 8, level: 7 });
+    assert_eq!(World::begun_at(7).send(maintain(1, 5)), too_low);
+    let (mut world, _) = node_maintenance();
+    let (node, switchover) = (NodeId(2), begin(2, 1, LeadCause::Switchover));
+    assert_eq!(world.send(maintain(2, 100)), rejected(Rejection::TooFarAhead));
+    assert_eq!(world.send(maintain(2, 4)), confirmed(0, true));
+    assert_eq!(world.send(maintain(2, 5)), confirmed(0, true), "it is extended");
+    assert_eq!(world.send(maintain(3, 5)), rejected(Rejection::OtherMaintenance { node }));
+    assert_eq!(world.send(set(LeadChange::Undrain { node: NodeId(3) })), confirmed(0, false));
+    assert_eq!(world.send(switchover.clone()), rejected(Rejection::Drained { node }));
+    assert!(!rows::lead_policy(&world.rows).unwrap().is_maintained(time(world.now)), "the cluster is not");
+
+    world.now = START + 5 * HOUR;
+    assert_eq!(world.send(switchover), confirmed(0, true), "it ends by itself");
+    assert_eq!(world.send(maintain(3, 9)), confirmed(0, true));
+    assert_eq!(world.send(set(LeadChange::Undrain { node: NodeId(3) })), confirmed(0, true));
+    assert_eq!(world.send(maintain(2, 9)), confirmed(0, true));
+
+    let changes = vec![layout::MemberChange { node, to: layout::Standing::Removed }];
+    let removal = Command::ChangeMembers { changes, version: 0, reason: "obra".into(), allow_fewer_voters: true };
+    assert!(matches!(world.send(removal), Outcome::Confirmed { changed: true, .. }));
+    assert_eq!(world.send(maintain(3, 9)), confirmed(0, true), "a removed node holds up nobody");
 }
 
 #[test]

@@ -15,7 +15,7 @@ const ALL_CODES: &[u32] = &[
     1502, 1601, 1602, 1603, 1604, 1605, 1606, 1607, 1608, 1609, 1701, 1702, 1703, 1704, 1721, 1722, 1723, 1724, 1731,
     1732, 1733, 1741, 1742, 1751, 1752, 1213, 1801, 1802, 1310, 1311, 1312, 1230, 1231, 1810, 1820, 1821, 1822, 1240,
     1830, 1831, 1241, 1242, 1243, 1244, 1245, 1246, 1761, 1762, 1763, 1811, 1840, 1841, 1904, 1905, 1906, 1907, 1908,
-    1909, 1910, 1104, 1850, 1851, 1852, 1812, 1813,
+    1909, 1910, 1104, 1850, 1851, 1852, 1812, 1813, 1705,
 ];
 
 /// A rejection that is added here needs its number above, or this does not compile.
@@ -28,7 +28,7 @@ fn is_listed(rejection: &Rejection) -> bool {
         ReasonMissing | NotAStep { .. } | Revoked | Invalid { .. } | WrongClusterState | TokenRefused => true,
         WrongUnit | Duplicate { .. } | NotCovered | UploadClosed | LeaseOver | ManifestIncomplete { .. } => true,
         TooFewSites { .. } | NoSecondSite | StoreRefused | ReceiptRefused | TooManyUploads | StillInUse => true,
-        Drained { .. } | TooFarAhead | AlreadyScheduled | Keyless { .. } => true,
+        Drained { .. } | TooFarAhead | AlreadyScheduled | Keyless { .. } | OtherMaintenance { .. } => true,
         TooFewVoters { .. } | NodeRemoved | NothingStaged | ReplacementUnderWay => true,
         LevelTooLow { .. } | MemberTooOld { .. } | ProgramTooOld { .. } | DrillUnderWay | TooManyCopies => true,
         CertificateEnded | TooManyCertificates | NotOnePerson | SignInRefused | NeedsSecondPerson => true,

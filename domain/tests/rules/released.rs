@@ -130,6 +130,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
             (World::begun_at(7), crate::amendments::samples_of_level_7()),
             (World::begun_at(7), vec![crate::erasure::note_tokens(1)]),
             layout::departure(),
+            lead::node_maintenance(),
             crate::takeover::story(),
             crate::archive::checks(),
             crate::computers::complete::installations(),
@@ -227,6 +228,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::computers::refusals());
     refusals.extend([Rejection::BatchBroken, Rejection::FirstPersonLeft, Rejection::NeedsManager]);
     refusals.extend(crate::oversight::REFUSALS);
+    refusals.push(Rejection::OtherMaintenance { node: NodeId(2) });
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));

@@ -40,7 +40,7 @@ pub(crate) fn mail_server(site: &Site) -> Running {
 }
 
 /// Returns the recipients of messages that contain `words`, in alphabetical order and with repeats.
-fn recipients(site: &Site, words: &str) -> String {
+pub(super) fn recipients(site: &Site, words: &str) -> String {
     let mails = std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default();
     let lines = mails.lines().filter(|line| line.contains(words));
     let mut found: Vec<&str> = lines.filter_map(|line| line.split(' ').next()).collect();
@@ -62,7 +62,7 @@ fn start_page(site: &mut Site) {
     site.pages.push(process.trim().parse().unwrap());
 }
 
-fn kill_page(site: &mut Site) {
+pub(super) fn kill_page(site: &mut Site) {
     kill_process(Pid::from_raw(site.pages.pop().unwrap()).unwrap(), Signal::KILL).unwrap();
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod alerts;
 mod claims;
 mod desk;
 mod mail;
+mod maintenance;
 mod pictures;
 
 use crate::cluster::machine::{FAKETIME, has_faketime};

@@ -273,7 +273,7 @@ code-NO_THUMBNAIL = the image has no thumbnail
 
 code-NODE_DRAINED = the node is drained
     .fix = choose another node, or let it lead again: plantao node undrain
-    .why = an operator ran `plantao node drain`, which keeps the node from becoming leader.
+    .why = an operator ran `plantao node drain` or `plantao maintenance start` for it, which keeps the node from becoming leader.
     .detail = node { $node } is drained
 
 code-TOO_FAR_AHEAD = the time is in the past, or too far ahead
@@ -289,6 +289,11 @@ code-NODE_WITHOUT_ROOT_KEY = the node holds no root key
     .fix = choose a unit's node; the off-site node leads when no other can
     .why = the off-site node leads only when no other node can, so it cannot be the preferred leader.
     .detail = node { $node } holds no root key
+
+code-OTHER_MAINTENANCE = another node is under maintenance
+    .fix = end that maintenance first, with the command that this prints: plantao status
+    .why = the cluster allows the maintenance of one node at a time, because it counts on all the others meanwhile.
+    .detail = node { $node } is under maintenance
 
 code-TOO_FEW_VOTERS = too few voters would be left
     .fix = promote another node first, or give --allow-fewer-voters to be left with fewer than three
@@ -939,6 +944,13 @@ code-CLOCK_OFF = the node's clock is wrong
     .fix = set that computer's clock (plantao doctor), or choose another node
     .why = its clock differs from the majority's by more than `raft.clock_skew_max`; it would have to hand over again at once.
 
+code-NODE_NEEDED = the others cannot carry on without this node
+    .fix = repair what plantao status reports; or choose an hour without patients, and add --force
+    .why = while its server is off, no majority would confirm writes, a node would lose its relay, or no unit could open patient data.
+    .majority = without { $node }, no majority of the voters would work and reach each other
+    .relay = without { $node }, these would lose contact with the cluster: { $others }
+    .unit = without { $node }, no unit could open patient data
+
 code-NO_QUORUM = too few of the remaining voters answer
     .fix = restart the voters that do not answer, or demote them first
     .why = after this membership change the cluster would have no majority, and all writes would stop.
@@ -1343,6 +1355,10 @@ code-COPY_NEWER_THAN_NODE = the backup copy is newer than the node: the node or 
 code-NO_REPLAY = plantaod, which replays the copy, cannot be run
     .fix = install the package plantaod on this computer, or check the copy on a unit's server
     .why = the CLI runs `plantaod` to test a restore from the backup. That program is not installed here, or gave no answer.
+
+code-NOT_BACK = the maintenance has ended, but the node is not back in service
+    .fix = see what it lacks: plantao status; or repeat the command, which only waits again
+    .why = within the time of `--wait`, the node did not answer, catch up and count as a spare. The cluster reports its absence again.
 
 code-MEMBERS_UNDER_WAY = the membership change is accepted and still under way
     .fix = follow its steps: plantao member diff; or repeat the command, which only waits again

@@ -301,7 +301,7 @@ code-NO_THUMBNAIL = a imagem não tem miniatura
 
 code-NODE_DRAINED = o nó está em manutenção e não pode liderar
     .fix = escolha outro nó ou libere este: plantao node undrain
-    .why = alguém tirou este nó do serviço com `plantao node drain`.
+    .why = alguém tirou este nó do serviço com `plantao node drain` ou `plantao maintenance start`.
     .detail = o nó { $node } está em manutenção
 
 code-TOO_FAR_AHEAD = o horário já passou ou está longe demais
@@ -316,6 +316,11 @@ code-NODE_WITHOUT_ROOT_KEY = o nó não tem a chave raiz
     .fix = escolha o nó de uma unidade
     .why = o nó externo só lidera quando nenhum outro pode.
     .detail = o nó { $node } não tem a chave raiz
+
+code-OTHER_MAINTENANCE = outro nó está em manutenção
+    .fix = encerre antes essa manutenção, com o comando que aparece em: plantao status
+    .why = o cluster aceita a manutenção de um nó por vez, porque conta com todos os outros enquanto isso.
+    .detail = o nó { $node } está em manutenção
 
 code-TOO_FEW_VOTERS = sobrariam votantes de menos
     .fix = dê voto a outro nó antes, ou confirme com --allow-fewer-voters
@@ -951,6 +956,13 @@ code-CLOCK_OFF = o relógio do nó está errado
     .fix = acerte o relógio desse servidor (plantao doctor) ou escolha outro nó
     .why = o relógio dele difere do da maioria em mais que `raft.clock_skew_max`, e ele teria de devolver a liderança logo em seguida.
 
+code-NODE_NEEDED = os outros não conseguem continuar sem este nó
+    .fix = corrija o que o plantao status aponta; ou escolha um horário sem pacientes e acrescente --force
+    .why = com o servidor dele desligado, faltaria a maioria para confirmar gravações, um nó ficaria sem relay, ou nenhuma unidade abriria os dados de pacientes.
+    .majority = sem { $node }, não sobra uma maioria de votantes que funcionem e se alcancem
+    .relay = sem { $node }, estes perdem o contato com o cluster: { $others }
+    .unit = sem { $node }, nenhuma unidade consegue abrir os dados de pacientes
+
 code-NO_QUORUM = a maioria dos votantes que sobrariam não responde
     .fix = ligue os que não respondem ou tire antes o voto deles
     .why = sem maioria, nada mais seria gravado.
@@ -1345,6 +1357,10 @@ code-COPY_NEWER_THAN_NODE = a cópia está à frente do nó: ele ou o backup del
 code-NO_REPLAY = não foi possível executar o plantaod, que reconstrói os dados
     .fix = instale o pacote plantaod neste computador, ou confira a cópia no computador de uma unidade
     .why = a CLI usa o `plantaod` para testar a restauração do backup. Ele não está instalado aqui, ou não respondeu.
+
+code-NOT_BACK = a manutenção terminou, mas o nó não voltou a funcionar
+    .fix = veja o que falta: plantao status; ou repita o comando, que só volta a esperar
+    .why = dentro do prazo de `--wait`, o nó não respondeu, não ficou em dia ou não voltou a contar como reserva. O cluster volta a avisar da ausência dele.
 
 code-MEMBERS_UNDER_WAY = a mudança de membros foi aceita e continua em andamento
     .fix = acompanhe os passos: plantao member diff; ou repita o comando, que só volta a esperar

@@ -148,6 +148,8 @@ impl Status {
             "preferred_node_id": some(self.lead.preferred_node_id),
             "pause": pause(&self.lead.pause),
             "maintenance": pause(&self.lead.maintenance),
+            "maintained_node_id": some(self.lead.maintained_node_id),
+            "node_maintenance": pause(&self.lead.node_maintenance),
             "scheduled_switchover": self.lead.schedule.as_ref().map(|schedule| json!({
                 "at": when::rfc3339(schedule.at_ms),
                 "to_node_id": some(schedule.to_node_id),

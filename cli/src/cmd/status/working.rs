@@ -30,6 +30,11 @@ impl Status {
         })
     }
 
+    /// Whether a node works and counts as a spare, so that another one may be switched off.
+    pub(crate) fn can_rely_on(&self, id: u64) -> bool {
+        self.is_working(id) && self.node(id).is_some_and(|node| !node.member.lacks_evidence)
+    }
+
     /// Whether no node can write patient data, even if there is a leader.
     pub(super) fn has_stopped(&self) -> bool {
         let opens = |node: &Node| {

@@ -302,6 +302,8 @@ impl App {
         };
         let members =
             MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
+        let lead =
+            LeadServices::new(self.requests.clone(), self.forced.clone(), self.members.clone(), about.claims.clone());
         let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
         let (raising, node) = (upgrades.clone(), node_actor(&self.core.tls.identity()));
         self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
@@ -340,7 +342,7 @@ impl App {
             .with(admin::quorum(quorum))
             .with(admin::key(KeyServices::new(self.requests.clone(), self.core.root_slots.clone())))
             .with(admin::health(health))
-            .with(admin::lead(LeadServices::new(self.requests.clone(), self.forced.clone())))
+            .with(admin::lead(lead))
             .with(admin::certificate(certificates));
         self.listeners.admin(refuse_until_served(&self.core.consensus, services_of(routes)));
         Ok(notices)

@@ -93,7 +93,11 @@ impl Serving {
             // Read on another thread, because the read may hang on the same bad disk that this loop must report.
             let read = reading.get_or_insert_with(|| {
                 let requests = requests.clone();
-                blocking(move || requests.lead_policy().is_ok_and(|policy| policy.is_drained(requests.node())))
+                blocking(move || {
+                    requests
+                        .lead_policy()
+                        .is_ok_and(|policy| policy.is_drained(requests.node(), requests.consensus().time()))
+                })
             });
             if let Ok(read) = tokio::time::timeout(LOOK_EVERY, read).await {
                 (drained, reading) = (read.unwrap_or(drained), None);

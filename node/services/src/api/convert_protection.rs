@@ -111,7 +111,7 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
                 && !leads
                 && heard.is_voter
                 && state == State::Works
-                && !policy.is_drained(node),
+                && !policy.is_drained(node, now),
             needed: state == State::Works && !topology.survives(node.0),
             outages: own,
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),

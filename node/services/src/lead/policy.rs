@@ -3,7 +3,7 @@
 
 use super::Error;
 use plantao_domain::lead::LeadChange;
-use plantao_domain::{Actor, Command, Outcome, rows};
+use plantao_domain::{Actor, Command, NodeId, Outcome, rows};
 use plantao_node_data::requests::Requests;
 
 /// Changes the policy for `actor`, whom the caller has authorized. Returns `false` if the policy was already as requested.
@@ -16,10 +16,10 @@ pub async fn change_policy(
     change: LeadChange,
     reason: String,
 ) -> Result<bool, Error> {
-    if let LeadChange::Drain { node } = &change {
+    if let LeadChange::Drain { node } | LeadChange::StartNodeMaintenance { node, .. } = &change {
         let policy = rows::lead_policy(&**requests.state()).map_err(plantao_node_data::requests::Error::from)?;
         let members = requests.consensus().status().members;
-        let stays = |id: u64| id != node.0 && !policy.drained.iter().any(|drained| drained.0 == id);
+        let stays = |id: u64| id != node.0 && !policy.is_drained(NodeId(id), requests.consensus().time());
         if !members.iter().any(|member| member.voter && stays(member.id)) {
             return Err(Error::LastVoter { node: node.0 });
         }

@@ -85,10 +85,10 @@ fn holds(pause: &Pause, now: ClusterTime, seen_for: Duration) -> bool {
     pause.holds(now) && seen_for < Duration::from_millis(length)
 }
 
-fn wishes(policy: &LeadPolicy) -> LeaderPreference {
+fn wishes(policy: &LeadPolicy, now: ClusterTime) -> LeaderPreference {
     LeaderPreference {
         preferred: policy.preferred.map(|node| node.0),
-        drained: policy.drained.iter().map(|node| node.0).collect(),
+        drained: policy.drained_nodes(now).iter().map(|node| node.0).collect(),
     }
 }
 
@@ -104,7 +104,7 @@ impl HandoverDriver for LeadPolicyDriver {
             self.look_for_handover(Instant::now());
         }
         let consensus = self.requests.consensus();
-        consensus.set_leader_preference(wishes(&policy));
+        consensus.set_leader_preference(wishes(&policy, now));
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // A sole voter ignores the pause, because no other node could take leadership or give it back.
         consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());

@@ -1,12 +1,12 @@
-//! Checks the safety of every membership change, whether an operator or the leader starts it. The rules know how many nodes will
-//! vote. Only the leader knows which of them respond, and which files rely on a node.
+//! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
+//! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
 
 use super::plan::{DesiredMembership, Wait, answers, has_quorum, ready};
-use plantao_client_core::topology::crowded_site;
+use plantao_client_core::topology::{Topology, crowded_site};
 use plantao_domain::layout::{MemberChange, Standing};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Rejection, ViewFault};
-use plantao_message::{Phrase, code, text};
+use plantao_message::{Phrase, Text, code, text};
 use plantao_node_data::images::keeping::Reliance;
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
@@ -70,6 +70,9 @@ pub enum Refusal {
     /// The change would lose files, which only a person may accept.
     #[error("{}", text!("code-LOSES_FILES.detail", files))]
     LosesFiles { files: u64 },
+    /// The others could not carry on while this node is off, for this reason.
+    #[error("{0}")]
+    Needed(Text),
     /// The request layer failed before the change was checked.
     #[error(transparent)]
     Request(#[from] Error),
@@ -91,6 +94,7 @@ impl Refusal {
             Self::Silent { .. } => code::NEW_VOTER_SILENT,
             Self::NoSuccessor { .. } => code::NO_SUCCESSOR,
             Self::LosesFiles { .. } => code::LOSES_FILES,
+            Self::Needed(_) => code::NODE_NEEDED,
             Self::Request(error) => error.code(),
         }
     }
@@ -136,4 +140,29 @@ pub(super) fn judge(
     let sites = voters.iter().filter_map(|id| Some(wanted.get(id)?.site.as_str()));
     let crowded = crowded_site(sites).filter(|_| !planted(Bug::SitesNotAsked));
     Ok(Verdict { crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)), voters, awaited_files })
+}
+
+/// Checks that the others can carry on while `node` is off. The node stays a member, so its vote still counts towards the size of
+/// a majority, and no file is lost. `units` are the nodes that can write for a patient. `status` must be the leader's.
+pub(super) fn judge_absence(
+    status: &Status,
+    topology: Topology,
+    units: &BTreeSet<u64>,
+    node: u64,
+) -> Result<(), Refusal> {
+    let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
+    let is_ready = |id: &u64| ready(status, *id) == Wait::Next;
+    let topology = topology.with_unfit(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
+    let stranded = topology.hubs().into_iter().find(|hub| hub.node == node).and_then(|hub| hub.strands);
+    let why = if !topology.survives(node) {
+        text!("code-NODE_NEEDED.majority", node = name(node))
+    } else if let Some(others) = stranded {
+        let others = Vec::from_iter(others.into_iter().map(name)).join(", ");
+        text!("code-NODE_NEEDED.relay", node = name(node), others)
+    } else if !units.iter().any(|unit| *unit != node && is_ready(unit)) {
+        text!("code-NODE_NEEDED.unit", node = name(node))
+    } else {
+        return Ok(());
+    };
+    Err(Refusal::Needed(why))
 }

@@ -163,12 +163,15 @@ pub(super) struct SilentVoterPolicy {
     pub(super) after: Option<Duration>,
     /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
     pub(super) leading_for: Duration,
+    /// The node under maintenance, which neither loses nor gets a vote automatically.
+    pub(super) maintained: Option<NodeId>,
 }
 
 impl SilentVoterPolicy {
-    /// Turns replacement off while automation is paused or nodes are under maintenance, because silence then proves nothing.
+    /// Turns replacement off while automation is paused or the cluster is under maintenance, because silence then proves nothing.
     pub(super) fn under(policy: &LeadPolicy, now: ClusterTime, after: Option<Duration>, leading_for: Duration) -> Self {
-        Self { after: after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now)), leading_for }
+        let after = after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now));
+        Self { after, leading_for, maintained: policy.maintained_node(now) }
     }
 }
 
@@ -347,6 +350,7 @@ fn moved_vote(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoter
         for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
             let is_free = want.standing == Standing::Learner && ready(status, *new) == Wait::Next;
             if is_free
+                && stand_in.maintained.is_none_or(|node| ![old.id, *new].contains(&node.0))
                 && (want.member.keyed || may_be_off_site)
                 && let Some(votes) = crowding(&[change(*new, Standing::Voter), change(old.id, Standing::Learner)])
                 && (is_silent || votes < crowding_now && !want.is_by_operator)

@@ -3,11 +3,15 @@
 
 use super::*;
 use crate::members::RemovalUrgency;
+use crate::members::judge::judge_absence;
 use Standing::{Learner as L, Removed as R, Voter as V};
+use plantao_client_core::topology::Topology;
 use plantao_node_data::images::keeping::Reliance;
 use plantao_node_raft::consensus::Role;
+use plantao_proto::admin::v1::Link;
 
-const NEVER: SilentVoterPolicy = SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600) };
+const NEVER: SilentVoterPolicy =
+    SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600), maintained: None };
 const SECOND: Duration = Duration::from_secs(1);
 
 fn member(id: u64) -> Member {
@@ -143,7 +147,7 @@ fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
 
 #[test]
 fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
-    let after = |seconds| SilentVoterPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100 };
+    let after = |seconds| SilentVoterPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100, ..NEVER };
     let mut nodes = FIVE;
     nodes[2].2 = 50;
     let next = |nodes: &[_], stand_in| plan(&wants(&[V, V, V, L, L]), &seen(nodes), stand_in).next;
@@ -238,6 +242,51 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
         None,
         "node 5 was demoted, and node 4 only moves the majority"
     );
+}
+
+#[test]
+fn only_the_node_under_maintenance_keeps_its_vote_or_stays_without_one() {
+    let mut nodes = FIVE;
+    nodes[2].2 = 9;
+    let moved = |maintained| {
+        let policy = SilentVoterPolicy { after: Some(SECOND * 5), maintained: Some(NodeId(maintained)), ..NEVER };
+        moved_vote(&wants(&[V, V, V, L, L]), &seen(&nodes), policy)
+    };
+    assert_eq!([2, 3, 4].map(moved), [Some((3, 4)), None, Some((3, 5))]);
+}
+
+#[test]
+fn a_node_may_be_switched_off_only_if_the_others_can_carry_on() {
+    // Each of the `relayed` pairs has no link of its own.
+    let refusal = |nodes: &[(u64, bool, u64, u64)], relayed: &[(u64, u64)], units: &[u64], node| {
+        let voters = nodes.iter().filter(|one| one.1).map(|one| one.0).collect();
+        let link = |&(from_node_id, to_node_id): &(u64, u64)| Link {
+            from_node_id,
+            to_node_id,
+            relay_node_id: 3,
+            ..Link::default()
+        };
+        let links = Vec::from_iter(relayed.iter().map(link));
+        let topology = Topology::new(voters, &nodes.iter().map(|one| one.0).collect(), &links);
+        let judged = judge_absence(&seen(nodes), topology, &units.iter().copied().collect(), node);
+        judged.err().map(|refusal| refusal.to_string()).unwrap_or_default()
+    };
+    let (three, no_majority) = (&FIVE[..3], "no majority");
+    assert_eq!([1, 2, 3].map(|node| refusal(three, &[], &[1, 2], node)), ["", "", ""]);
+    for third in [(3, true, 9, 0), (3, true, 0, 5_000)] {
+        let nodes = [FIVE[0], FIVE[1], third, FIVE[3]];
+        assert!(refusal(&nodes, &[], &[1, 2], 2).contains(no_majority), "{third:?}");
+        assert_eq!(
+            [3, 4].map(|node| refusal(&nodes, &[], &[1, 2], node)),
+            ["", ""],
+            "the others do not count on these"
+        );
+    }
+    assert!(refusal(&FIVE[..2], &[], &[1, 2], 2).contains(no_majority), "one of two voters is none");
+    assert!(refusal(three, &[(1, 2)], &[1, 2], 3).contains(no_majority), "the only relay");
+    assert_eq!(refusal(three, &[(1, 2)], &[1, 2], 1), "");
+    assert!(refusal(&FIVE[..4], &[(4, 1), (4, 2)], &[1, 2], 3).ends_with("contact with the cluster: n4"));
+    assert!(refusal(three, &[], &[2], 2).contains("no unit"));
 }
 
 #[test]
@@ -379,7 +428,8 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
         let numbers = &mut Numbers(seed);
         let is_healthy = seed % 2 == 0;
         let mut network = Simulated::new(numbers, is_healthy);
-        let stand_in = SilentVoterPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND };
+        let stand_in =
+            SilentVoterPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND, ..NEVER };
         let mut steps = 0;
         loop {
             if numbers.below(4) == 0 {

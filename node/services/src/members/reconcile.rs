@@ -2,9 +2,11 @@
 //! leader continues where the old one stopped, because both read the same rows.
 
 use super::departures::Departures;
-use super::judge::{Files, Refusal, RemovalUrgency, Verdict, judge};
+use super::judge::{Files, Refusal, RemovalUrgency, Verdict, judge, judge_absence};
 use super::lost_outboxes::LostOutboxes;
 use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, answers, plan, wanted};
+use crate::monitoring::claims::Claims;
+use crate::monitoring::links;
 use plantao_client_core::identity::Identity;
 use plantao_domain::layout::{self, MemberChange, Preview, ReleaseMember, Standing};
 use plantao_domain::{Command, NodeId, Outcome, rows, upgrade};
@@ -146,6 +148,13 @@ impl Members {
         let fit = answering.iter().filter(|id| !consensus.stores_nothing(**id) && !consensus.votes_late(**id)).count();
         let may_lose = fit.saturating_sub(verdict.voters.len() / 2 + 1);
         Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
+    }
+
+    /// Refuses the maintenance of `node` unless the others can carry on without it, by the evidence in `claims`.
+    pub(crate) fn check_absence(&self, node: u64, claims: &Claims) -> Result<(), Refusal> {
+        let (status, consensus) = (self.leading()?, self.requests.consensus());
+        let topology = links::topology(consensus, &status, &links::known(consensus, &status));
+        judge_absence(&status, topology.with_unfit(claims.unproved(&status)?), &claims.serving_units(&status)?, node)
     }
 
     /// Returns how long a node with the last index `matched` has been behind. Returns `None` if that is longer than the samples

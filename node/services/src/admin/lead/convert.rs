@@ -142,6 +142,10 @@ pub(super) fn change_of(
         Change::Resume(_) => LeadChange::Resume,
         Change::MaintenanceUntilMs(ms) => LeadChange::StartMaintenance { until: time("maintenance_until_ms", ms)? },
         Change::StopMaintenance(_) => LeadChange::StopMaintenance,
+        Change::NodeMaintenance(wanted) => LeadChange::StartNodeMaintenance {
+            node: node("node_maintenance.node_id", wanted.node_id)?,
+            until: time("node_maintenance.until_ms", wanted.until_ms)?,
+        },
         Change::DrainNodeId(id) => LeadChange::Drain { node: node("drain_node_id", id)? },
         Change::UndrainNodeId(id) => LeadChange::Undrain { node: node("undrain_node_id", id)? },
         Change::Schedule(schedule) => {
@@ -151,14 +155,22 @@ pub(super) fn change_of(
     })
 }
 
+/// Returns the node that the others must be able to do without before this change is accepted.
+pub(super) fn absent_node(request: &v1::SetLeadPolicyRequest) -> Option<u64> {
+    match &request.change {
+        Some(v1::set_lead_policy_request::Change::NodeMaintenance(wanted)) if !wanted.force => Some(wanted.node_id),
+        _ => None,
+    }
+}
+
 fn missing(field: &'static str) -> Error {
     Error::Invalid { field, why: Phrase("service-missing-or-out-of-range") }
 }
 
 /// The policy in force at `now`, without the parts that have expired.
 pub(crate) fn policy(policy: &LeadPolicy, now: ClusterTime, stands_for_election: bool) -> v1::LeadPolicy {
-    let pause = |pause: &Option<Pause>| {
-        pause.as_ref().filter(|pause| pause.holds(now)).map(|pause| v1::LeadPause {
+    let pause = |pause: Option<&Pause>| {
+        pause.filter(|pause| pause.holds(now)).map(|pause| v1::LeadPause {
             since_ms: pause.since.millis(),
             until_ms: pause.until.millis(),
             reason: pause.reason.clone(),
@@ -166,8 +178,10 @@ pub(crate) fn policy(policy: &LeadPolicy, now: ClusterTime, stands_for_election:
     };
     v1::LeadPolicy {
         preferred_node_id: policy.preferred.map_or(0, |node| node.0),
-        pause: pause(&policy.pause),
-        maintenance: pause(&policy.maintenance),
+        pause: pause(policy.pause.as_ref()),
+        maintenance: pause(policy.maintenance.as_ref()),
+        maintained_node_id: policy.maintained_node(now).map_or(0, |node| node.0),
+        node_maintenance: pause(policy.node_maintenance.as_ref().map(|it| &it.window)),
         schedule: policy.schedule.as_ref().map(|schedule| v1::LeadSchedule {
             at_ms: schedule.at.millis(),
             to_node_id: schedule.to.map_or(0, |node| node.0),
@@ -175,7 +189,7 @@ pub(crate) fn policy(policy: &LeadPolicy, now: ClusterTime, stands_for_election:
             missed: schedule.is_missed(now),
         }),
         stands_for_election,
-        drained_node_ids: policy.drained.iter().map(|node| node.0).collect(),
+        drained_node_ids: policy.drained_nodes(now).iter().map(|node| node.0).collect(),
     }
 }
 

@@ -4,6 +4,8 @@ mod convert;
 
 use crate::api::convert::status as status_of;
 use crate::lead::{self, ForcedElection};
+use crate::members::Members;
+use crate::monitoring::claims::Claims;
 use plantao_node_base::work;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::TransferError;
@@ -25,12 +27,14 @@ const ELECTIONS_MAX: u32 = 5;
 pub struct LeadServices {
     requests: Requests,
     forced: ForcedElection,
+    members: Members,
+    claims: Claims,
 }
 
 impl LeadServices {
     /// `forced` is shared with the task that records changes of leader.
-    pub fn new(requests: Requests, forced: ForcedElection) -> Self {
-        Self { requests, forced }
+    pub fn new(requests: Requests, forced: ForcedElection, members: Members, claims: Claims) -> Self {
+        Self { requests, forced, members, claims }
     }
 }
 
@@ -77,6 +81,9 @@ impl rpc::admin::LeadService for LeadServices {
         let request = request.into_inner();
         let change =
             convert::change_of(request.change, self.requests.clock().now()).map_err(|error| status_of(&error))?;
+        if let Some(node) = convert::absent_node(&request) {
+            self.members.check_absence(node, &self.claims).map_err(|refusal| super::members::refused(&refusal))?;
+        }
         tracing::info!(?change, "an operator changes the leadership policy");
         let changed = lead::change_policy(&self.requests, actor, change, request.reason).await;
         Ok(Response::new(v1::SetLeadPolicyResponse { changed: changed.map_err(|error| refused(&error))? }))

@@ -105,7 +105,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
 }
 
 /// Converts a refusal to a status with its error code and remedy.
-pub(super) fn refused(refusal: &Refusal) -> Status {
+pub(crate) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
         other => coded_status(Code::FailedPrecondition, other, other.code(), true),

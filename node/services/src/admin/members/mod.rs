@@ -12,6 +12,8 @@ use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
+pub(crate) use convert::refused;
+
 #[derive(Clone)]
 pub struct MembersServices {
     requests: Requests,

@@ -38,6 +38,11 @@ impl Computer {
         self.has(Sign::Stores) && !self.has(Sign::WouldNotStart) && !self.votes_late && self.unsteady.is_none()
     }
 
+    /// Whether it can write for a patient, which only a unit with the root key can.
+    pub(super) fn serves(&self) -> bool {
+        self.is_unit && self.stores() && self.has(Sign::HasRootKey)
+    }
+
     pub(super) fn saves(&self, network: &Network) -> State {
         let Some(signs) = self.signs else {
             return (if network.has_majority { Fails } else { Unknown })(causes::SILENT.with([]));

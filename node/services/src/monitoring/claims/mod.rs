@@ -161,6 +161,12 @@ impl Claims {
         Ok(computers.iter().filter(|(_, computer)| !computer.stores()).map(|(member, _)| member.id).collect())
     }
 
+    /// The units that can write for a patient.
+    pub(crate) fn serving_units(&self, status: &Status) -> Result<BTreeSet<u64>, Error> {
+        let computers = self.computers(status, &links::known(self.consensus(), status))?;
+        Ok(computers.iter().filter(|(_, computer)| computer.serves()).map(|(member, _)| member.id).collect())
+    }
+
     fn computers<'a>(&self, status: &'a Status, links: &[Link]) -> Result<Vec<(&'a MemberStatus, Computer)>, Error> {
         let consensus = self.consensus();
         let recent = Recent::read(self.0.requests.view(), consensus.time(), self.0.after)?;
@@ -219,9 +225,8 @@ impl Claims {
         let voters = || computers.iter().filter(|(member, _)| member.voter);
         let unproved = Vec::from_iter(voters().filter(|(_, voter)| !voter.stores()).map(|(member, _)| member.id));
         let has_spare = links::topology(consensus, &status, &links).with_unfit(unproved.clone()).spare() > Some(0);
-        // Only a unit with the root key can write for a patient.
         let units = || computers.iter().map(|(_, computer)| computer).filter(|computer| computer.is_unit);
-        let serving = units().filter(|unit| unit.stores() && unit.has(Sign::HasRootKey));
+        let serving = units().filter(|unit| unit.serves());
         let lacks_unit = serving.count() < units().count().min(2);
         let is_whole = unproved.is_empty() && links.iter().all(|link| !link.cut);
         let oldest = voters().filter(|(_, voter)| voter.stores()).filter_map(|(_, voter)| Some(voter.signs?.age)).max();

@@ -1,7 +1,7 @@
 //! Finds the problems that deserve an e-mail. The leader reports the network, and each node reports itself.
 
-use super::Notices;
 use super::stalled::{DeliveryWatch, Waiting};
+use super::{Notices, nodes_of};
 use crate::monitoring::claims::{Judged, State};
 use crate::monitoring::outages::earlier;
 use crate::monitoring::pages::Reach;
@@ -16,7 +16,7 @@ use plantao_text::cases::Case;
 use plantao_text::claims::Claim;
 use plantao_text::claims::causes::{self, Cause, Weight};
 use plantao_text::notices::Trouble;
-use plantao_text::warnings::{Kind, Mail};
+use plantao_text::warnings::{DOOR_UNREACHED, Kind, Mail};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,7 +56,8 @@ impl<'a> TroubleScan<'a> {
         let (own, name) = (format!("node-{}-", status.node), links::name(&status, status.node));
         let mut scan =
             Self { notices, status, troubles: BTreeMap::new(), watched: vec![own.clone()], muted: BTreeSet::new() };
-        if !requests.lead_policy()?.is_maintained(notices.now()) {
+        let policy = requests.lead_policy()?;
+        if !policy.is_maintained(notices.now()) {
             scan.add_pages(&name);
             // Every node keeps count, so that a new leader does not begin at zero.
             scan.add_computers()?;
@@ -73,7 +74,21 @@ impl<'a> TroubleScan<'a> {
             Some(_) => scan.mute(own + "outbox"),
             None => {}
         }
+        if let Some(node) = policy.maintained_node(notices.now()) {
+            scan.mute_absence(node.0);
+        }
         Ok(scan)
+    }
+
+    /// Mutes what follows from switching this node's server off: its silence, its links, its web app and its gateway.
+    fn mute_absence(&mut self, node: u64) {
+        let has_gateway = self.status.member(node).is_some_and(|member| !member.member.keyed);
+        let follows = |topic: &String, _: &mut Found| match topic.split('-').next() {
+            Some("silent" | "link" | "page") => nodes_of(topic).any(|named| named == node),
+            Some("node") => has_gateway && topic.ends_with(&format!("-{}", DOOR_UNREACHED.code)),
+            _ => false,
+        };
+        self.muted.extend(self.troubles.extract_if(.., follows).map(|(topic, _)| topic));
     }
 
     pub(super) fn covers(&self, topic: &str) -> bool {

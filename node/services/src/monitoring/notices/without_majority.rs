@@ -3,6 +3,7 @@
 //! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
 //! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
 //! A unit that has lost its relay does not wait, because without that relay there is probably no leader at all.
+//! Nor does a unit wait for an off-site node that is known to be down or is under maintenance.
 
 use super::Notices;
 use super::courier::Courier;
@@ -107,6 +108,11 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
     let (consensus, status) = (notices.requests.consensus(), notices.requests.consensus().status());
     let (silent, reached): (Vec<_>, Vec<_>) =
         status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
+    let maintained = notices.requests.lead_policy()?.maintained_node(notices.now()).map(|node| node.0);
+    // A unit under maintenance expects to be cut off, for example while its router is replaced.
+    if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
+        return Ok(None);
+    }
     // Learners do not greet each other, so a learner of a unit never knows enough.
     let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
     let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
@@ -124,7 +130,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
         return Ok(Some(Trouble::lost_hub(&own.member.name, &crate::monitoring::links::name(&status, relay))));
     }
     if own.member.keyed && lasting < UNIT_WAITS {
-        for off_site in silent.iter().filter(|one| !one.member.keyed) {
+        for off_site in silent.iter().filter(|one| !one.member.keyed && maintained != Some(one.id)) {
             let incident = rows::incident(&**notices.requests.state(), &format!("silent-{}", off_site.id))?;
             if incident.is_none_or(|incident| incident.ended.is_some()) {
                 return Ok(None);
