@@ -47,6 +47,11 @@ pub(crate) enum Failure {
         /// The cluster's advice.
         help: Option<String>,
     },
+    /// The object that the command would create exists, with other values.
+    Differs {
+        why: String,
+        remedy: String,
+    },
     /// The user declined the confirmation.
     Declined,
     /// The text is not a UUID, a label or an id prefix.
@@ -339,6 +344,7 @@ impl Failure {
     pub(crate) fn code(&self) -> u32 {
         match self {
             Self::Rejected(refusal) => refusal.code,
+            Self::Differs { .. } => code::ALREADY_EXISTS,
             Self::Guard { code, .. } | Self::ImportNotBegun { code, .. } => *code,
             Self::NeedsReason => code::NEEDS_REASON,
             Self::NeedsTerminal => code::NEEDS_TERMINAL,

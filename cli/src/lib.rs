@@ -29,6 +29,7 @@ mod names;
 mod options;
 mod output;
 mod page_addresses;
+mod repeat;
 mod residence;
 mod session;
 mod told;

@@ -42,6 +42,10 @@ impl CountryArgs {
         self.country.is_some()
     }
 
+    pub(crate) const fn named(&self) -> Option<&Country> {
+        self.country.as_ref()
+    }
+
     /// Determines the country of `place`, and ensures that it has a legal basis. `None` leaves the place unconfirmed.
     pub(crate) async fn choose(
         &self,

@@ -241,7 +241,7 @@ impl Session {
         }
     }
 
-    /// As [`Self::written`], for a new unit, room or professional. Finding the id in use with other data is a failure.
+    /// As [`Self::written`], for a new unit, room or professional.
     pub(crate) fn added(
         &self,
         (what, name): (Phrase, &str),
@@ -249,9 +249,8 @@ impl Session {
         header: &Header,
         written: Result<Written, Failure>,
     ) -> Result<Exit, Failure> {
-        let is_other = |done: &Written| !done.changed && done.kept_content == KeptContent::Different;
         match &written {
-            Ok(done) if !is_other(done) && !self.out.format.is_json() => {
+            Ok(done) if !self.out.format.is_json() => {
                 let (lang, outcome) =
                     (self.out.lang, if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
                 let (outcome, id) = (lang.word(outcome), change.object.to_string());

@@ -58,6 +58,7 @@ impl Told {
                     now = help;
                 }
             }
+            Failure::Differs { why: clause, remedy } => (why, now) = (Some(clause.clone()), remedy.clone()),
             Failure::Unadmitted { help } => now = lang.say(help),
             Failure::WrongPaper => {
                 (why, now) = (Some(say!(lang, "cli-recovery-key-does-not-open-ca")), say!(lang, "install-wrong-paper"))

@@ -127,6 +127,12 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
+    let state = || {
+        let saved = Contexts::load(contexts).ok()?;
+        let (_, context) = saved.get(Some(authority.cluster().as_str()), contexts).ok()?;
+        Some((saved.current, std::fs::read(&context.cert).ok(), context.endpoints, context.authority))
+    };
+    let earlier = state();
     if reach(&node, authority.cluster(), contexts, session).await? == Reached::Node {
         let directory = contexts.with_file_name(authority.cluster().as_str());
         let name = args.name.map_or_else(|| computer_name(&authority, &directory), Ok)?;
@@ -143,7 +149,13 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
     }
     session.out.remark(&say!(lang, "install-access-ready", network = authority.cluster()));
     let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
-    if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
+    let changed = state() != earlier;
+    if session.out.format.is_json() {
+        session.report_change(list_view(&saved), changed)?;
+    } else if !changed {
+        session.advise(Phrase("install-unchanged").local());
+    }
+    Ok(Exit::Done)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

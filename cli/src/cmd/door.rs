@@ -62,7 +62,7 @@ pub(crate) struct OpenArgs {
 
 pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit, Failure> {
     let ((network, _), lang) = (session.admin()?, session.out.lang);
-    let (mut remarks, mut exit) = (Vec::new(), Exit::Done);
+    let (mut remarks, mut exit, mut changed) = (Vec::new(), Exit::Done, None);
     let door = match command {
         DoorCommand::Show => choose(&network).await?.1.door,
         DoorCommand::Close { yes } => {
@@ -80,9 +80,11 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             let (node, status) = choose(&network).await?;
             // If the gateway never opened, its settings come from a failed attempt and are not reused.
             let former = status.door.filter(|door| door.open || door.certificate_not_after_ms != 0);
-            let request = request(args, former.unwrap_or_default())?;
+            let request = request(args, former.clone().unwrap_or_default())?;
             session.out.remark(&say!(lang, "gateway-opening", node = status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::of_lead)?;
+            let settings = |door: Option<Door>| door.map(|door| Door { units: Vec::new(), ..door });
+            changed = Some(settings(former) != settings(opened.door.clone()));
             remarks.push(say!(lang, "gateway-opened"));
             if !opened.not_revoked.is_empty() {
                 remarks.push(say!(lang, "gateway-not-revoked", why = opened.not_revoked));
@@ -91,7 +93,11 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             opened.door
         }
     };
-    session.out.report(&view(&door.unwrap_or_default(), session))?;
+    let report = view(&door.unwrap_or_default(), session);
+    match changed {
+        Some(changed) => session.report_change(report, changed)?,
+        None => session.out.report(&report)?,
+    }
     remarks.iter().for_each(|remark| session.out.remark(remark));
     Ok(exit)
 }

@@ -69,8 +69,12 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
     let remark = match command {
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
-            network.change_mail(request(args, session)?).await.map_err(Failure::of_order)?;
-            Some(say!(lang, "cli-mail-set"))
+            let changed = !network.change_mail(request(args, session)?).await.map_err(Failure::of_order)?.unchanged;
+            session.report_change(view(lang, network.mail().await?), changed)?;
+            if changed {
+                session.out.remark(&say!(lang, "cli-mail-set"));
+            }
+            return Ok(Exit::Done);
         }
         NoticeCommand::Test { report: false, node: None } => return test_all(&network, session).await,
         NoticeCommand::Test { report, node } => {

@@ -7,17 +7,19 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::gaps;
 use crate::ids;
+use crate::repeat::Differences;
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::identity::Kind;
 use plantao_client::services::{Amended, Invited, roles_of};
 use plantao_client::{Id, Written};
-use plantao_message::Phrase;
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::{
     AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
     Person, PersonChange, PersonState, SettleDutiesRequest,
 };
 use plantao_text::say;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
@@ -97,7 +99,18 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             (people(&calls).await?.into_iter().filter(|one| !due || one.review_due).collect(), None)
         }
         PersonCommand::Invite { who, name, role, unit } => {
-            let Duties { mut roles, unit_ids } = duties(&calls, &role, &unit).await?;
+            let asked = duties(&calls, &role, &unit).await?;
+            let is_it = |one: &Person| one.login.eq_ignore_ascii_case(&who.login) && one.state() != PersonState::Ended;
+            if let Some(found) = people(&calls).await?.into_iter().find(is_it) {
+                compare(&found, &name, &asked, &calls).await?;
+                let has_no_password = matches!(found.state(), PersonState::Invited | PersonState::Unconfirmed);
+                session.report_change(view::report(&[found], None, &calls, session).await, false)?;
+                if has_no_password {
+                    session.advise(&say!(session.out.lang, "install-link-was-shown", login = who.login));
+                }
+                return Ok(Exit::Done);
+            }
+            let Duties { mut roles, unit_ids } = asked;
             let role = roles.pop().unwrap_or_default();
             let request = InvitePersonRequest {
                 login: who.login,
@@ -107,7 +120,9 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 unit_ids,
                 ..Default::default()
             };
-            invited(calls.client().invite(request).await?)
+            let (shown, token) = invited(calls.client().invite(request).await?);
+            session.report_change(view::report(&shown, token, &calls, session).await, true)?;
+            return Ok(Exit::Done);
         }
         PersonCommand::Change(args) => {
             let Amended { person, token } = change(args, &calls).await?;
@@ -157,6 +172,19 @@ async fn duties(calls: &ClusterCalls, roles: &[Kind], units: &[String]) -> Resul
         duties.unit_ids.push(ids::unit(calls, unit).await?.to_wire());
     }
     Ok(duties)
+}
+
+/// Fails if a person who has the login is not as the invitation describes them.
+async fn compare(found: &Person, name: &str, asked: &Duties, calls: &ClusterCalls) -> Result<(), Failure> {
+    let (units, mut differences) = (calls.units().await?.1, Differences::default());
+    let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
+    let roles = |roles: &[String]| listed(roles.iter().map(String::as_str).collect());
+    let slugs =
+        |ids: &[_]| listed(units.iter().filter(|unit| ids.contains(&unit.id)).map(|unit| &*unit.slug).collect());
+    differences.compare("--name", &found.name, name.trim());
+    differences.compare("--role", roles(roles_of(found)), roles(&asked.roles));
+    differences.compare("--unit", slugs(&found.unit_ids), slugs(&asked.unit_ids));
+    differences.refuse(text!("install-change-person", login = found.login))
 }
 
 async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failure> {

@@ -92,8 +92,13 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
         PkiCommand::Crl(args) => return revoke::crl(args, session).await,
         PkiCommand::RotateCa(command) => return rotate::run(command, session).await,
         PkiCommand::ReportKey { file } => {
-            let (_, public) = ReportKey::create(&file)?;
-            session.out.report(&Report {
+            let public = file.with_added_extension("pub");
+            let is_there = |key: ReportKey| std::fs::read_to_string(&public).is_ok_and(|pem| pem == key.public_pem());
+            let changed = !ReportKey::read(&file).is_ok_and(is_there);
+            if changed {
+                ReportKey::create(&file)?;
+            }
+            let report = Report {
                 kind: "report_key",
                 head: Map::new(),
                 items: Items::One("report_key", json!({"key": file, "public": public})),
@@ -104,7 +109,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                         (Phrase("public-key"), public.display().to_string().into()),
                     ],
                 ),
-            })?;
+            };
+            session.report_change(report, changed)?;
         }
         PkiCommand::List { dir: None, due } => return leases::list(due, session).await,
         PkiCommand::List { dir: Some(dir), due } => {

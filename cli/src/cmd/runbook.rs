@@ -71,12 +71,19 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     let pages = runbook::pages(&network);
     match args.out {
         Some(directory) => {
-            let report = output::write("runbook", &directory, &pages, args.force)?;
+            let is_current = |page: &Page| {
+                fs::read_to_string(directory.join(&page.file)).is_ok_and(|text| undated(&text).eq(undated(&page.text)))
+            };
+            let mut changed = !pages.iter().all(is_current);
+            let report = match changed {
+                true => output::write("runbook", &directory, &pages, args.force)?,
+                false => output::report("runbook", &directory, &pages),
+            };
             if args.force {
-                delete_stale_pages(&directory, &pages, &network.name)
+                changed |= delete_stale_pages(&directory, &pages, &network.name)
                     .map_err(|source| Failure::WriteFile { path: directory, source })?;
             }
-            session.out.report(&report)?;
+            session.report_change(report, changed)?;
         }
         None if session.out.format.is_json() => session.out.report(&document(&pages))?,
         None => session.out.raw(joined(&pages).as_bytes())?,
@@ -90,9 +97,16 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     Ok(Exit::Done)
 }
 
-/// Deletes the pages of nodes that have left. A file counts only if its third line says that this command wrote it for this
+/// Returns the lines of a page, without the time at which it was written.
+fn undated(page: &str) -> impl Iterator<Item = &str> {
+    page.lines().map(|line| line.split_once(" Gerado em ").map_or(line, |(start, _)| start))
+}
+
+/// Deletes the pages of nodes that have left, and returns whether there were any.
+/// A file counts only if its third line says that this command wrote it for this
 /// cluster: the operator's own `queda-de-energia.md` stays.
-fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::io::Result<()> {
+fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::io::Result<bool> {
+    let mut has_deleted = false;
     let is_ours = |line: &str| line.contains(&format!(" {cluster} (")) && line.contains("`plantao runbook`");
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
@@ -103,9 +117,10 @@ fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::i
             && fs::read_to_string(&path).is_ok_and(|text| text.lines().nth(2).is_some_and(is_ours))
         {
             fs::remove_file(&path)?;
+            has_deleted = true;
         }
     }
-    Ok(())
+    Ok(has_deleted)
 }
 
 /// Validates a contact: one line of bounded length, so that it cannot break a page.

@@ -31,9 +31,15 @@ pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force:
             return Err(Failure::WriteFile { path: path.clone(), source });
         }
     }
+    Ok(report(kind, directory, pages))
+}
+
+/// Reports the paths of pages that are in `directory`.
+pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[Page]) -> Report {
+    let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
     let table = |path: &PathBuf, page: &Page| vec![path.display().to_string().into(), page.title.as_str().into()];
     let item = |path: &PathBuf, page: &Page| json!({ "file": path.display().to_string(), "title": page.title });
-    Ok(Report {
+    Report {
         kind,
         head: Map::from_iter([("directory".to_owned(), Value::String(directory.display().to_string()))]),
         items: Items::Many("pages", paths.iter().zip(pages).map(|(path, page)| item(path, page)).collect()),
@@ -41,7 +47,7 @@ pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force:
             vec![Column::of(Phrase("file")), Column::of(Phrase("content"))],
             paths.iter().zip(pages).map(|(path, page)| table(path, page)).collect(),
         ),
-    })
+    }
 }
 
 #[cfg(test)]

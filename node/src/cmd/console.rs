@@ -1,5 +1,6 @@
 //! How commands of `plantaod` talk to the person who runs them.
 
+use super::inspect::Output;
 use anyhow::{Context as _, bail};
 use plantao_message::text;
 use plantao_text::Lang;
@@ -17,21 +18,38 @@ const ANSWER_BYTES_MAX: u64 = 4_096;
 #[derive(Clone, Copy, Debug)]
 pub struct Console {
     pub lang: Lang,
+    output: Output,
 }
 
 impl Console {
     /// Sets the language of [`Self::current`].
     pub(super) fn install(lang: Lang) -> Self {
-        Self { lang: *LANG.get_or_init(|| lang) }
+        Self { lang: *LANG.get_or_init(|| lang), output: Output::Text }
     }
 
     pub(super) fn current() -> Self {
-        Self { lang: LANG.get().copied().unwrap_or(Lang::En) }
+        Self { lang: LANG.get().copied().unwrap_or(Lang::En), output: Output::Text }
+    }
+
+    /// With JSON, standard output gets only the [document](Self::document), and lines for people go to standard error.
+    pub(super) const fn with_output(self, output: Output) -> Self {
+        Self { output, ..self }
+    }
+
+    /// Prints the result for a program, if one asked for it.
+    pub(super) fn document(self, document: &serde_json::Value) {
+        if self.output == Output::Json {
+            let _ = writeln!(std::io::stdout().lock(), "{document:#}");
+        }
     }
 
     /// Prints a line of the result. Ignores a closed pipe, so that a command never stops halfway.
     pub(super) fn say(self, line: impl Display) {
-        let _ = writeln!(std::io::stdout().lock(), "{}", self.lang.say(line));
+        let line = self.lang.say(line);
+        let _ = match self.output {
+            Output::Text => writeln!(std::io::stdout().lock(), "{line}"),
+            Output::Json => writeln!(std::io::stderr().lock(), "{line}"),
+        };
     }
 
     /// Returns the value of `flag`, or else asks `question`. An empty answer or no input selects the default.

@@ -2,7 +2,8 @@
 
 use super::ConfigArguments;
 use super::console::Console;
-use super::install::{self, MachineArguments};
+use super::inspect::Output;
+use super::install::{self, Change, MachineArguments};
 use super::unseal::read_phrase;
 use anyhow::{Context, bail, ensure};
 use plantao_client::identity::Identity;
@@ -23,7 +24,6 @@ use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::peer::v1::JoinResponse;
 use plantao_proto::refusal::{TEXT_KEY, received, text_in};
 use plantao_proto::rpc;
-use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,6 +52,8 @@ pub struct Join {
     call_later: bool,
     #[arg(long, value_name = "FILE", help = "help-server-join-recovery-file")]
     recovery_file: Option<PathBuf>,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
 }
 
 /// Runs `plantaod join`.
@@ -59,6 +61,7 @@ pub struct Join {
 /// # Errors
 /// A check or a step fails. The token is spent as soon as the cluster has responded.
 pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
+    let console = console.with_output(arguments.output);
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().unwrap_or_default().parse()?;
         let machine = arguments.machine.inspect(&arguments.config, console)?;
@@ -85,16 +88,13 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let ticket = Ticket { paths, peer: peer.clone(), token: text, phrase };
     let joined = join(&config, ticket, &Platform::default()).await?;
     let identity = &joined.identity;
-    writeln!(
-        std::io::stdout().lock(),
-        "{}",
-        text!(
-            "server-node-of-cluster-issue-spiffe",
-            node = identity.node,
-            name = identity.name,
-            cluster_name = identity.cluster_name
-        )
-    )?;
+    console.say(text!(
+        "server-node-of-cluster-issue-spiffe",
+        node = identity.node,
+        name = identity.name,
+        cluster_name = identity.cluster_name
+    ));
+    install::report(identity, Change::Made, console);
     // If this fails, the token is spent and the node is complete except for its root slot.
     joined.rooted.context(Phrase("server-joined-but-recovery-key-did"))
 }

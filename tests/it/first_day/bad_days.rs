@@ -61,7 +61,7 @@ fn setup_is_finished_by_repeating_it(site: &mut Site) {
     assert!(second.succeed().contains("Cluster clinica pronto"));
     page_works(site, "centro");
     assert!(!site.path("centro/tls/revoked.pem").exists());
-    site.until("centro", &setup, 1, "já tem um nó");
+    site.until("centro", &setup, 0, "Nada mudou");
 }
 
 fn join_is_finished_by_repeating_it(site: &mut Site) {

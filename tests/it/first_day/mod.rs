@@ -13,6 +13,7 @@ mod locked_page;
 mod long_outage;
 mod moving_in;
 mod nat;
+mod repeated;
 pub(crate) mod site;
 mod undo;
 mod upkeep;
@@ -128,11 +129,11 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
 #[ignore = "tier long"]
 fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
-    assert!(site.until("centro", "plantaod setup", 1, "já tem um nó").contains("de um nó removido"));
+    site.until("centro", "plantaod setup", 0, "Nada mudou");
     site.until("moema", "plantaod join", 2, "falta informar: <CONVITE>");
     site.until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
     site.until("centro", "plantao notice show", 0, "plantao notice set");
-    site.until(OFFICE, "plantao member add jardins", 2, "plantao member replace jardins --invite");
+    site.until(OFFICE, "plantao member add jardins", 0, "Nada mudou");
 
     let mut inviting = site.spawn(OFFICE, "plantao member add moema");
     let mut stranger = site.apply(&inviting, "estranho", "");

@@ -29,9 +29,8 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     let room = |name: &str| format!("plantao room add centro-sala-1 --unit centro --name '{name}'");
     let same = site.run(OFFICE, &room("Sala 1"));
     assert!(same.contains("já estava assim") && same.contains("Sala 1 (centro-sala-1)"), "{same}");
-    assert!(site.run(OFFICE, &room("Laser")).contains("NÃO gravado"));
+    site.until(OFFICE, &room("Laser"), 11, "--name é “Sala 1”");
     assert_eq!(site.json(OFFICE, &room("Sala 1"))["write"]["differs"], false);
-    assert_eq!(site.json(OFFICE, &room("Laser"))["write"]["differs"], true);
 
     let warning = run("patient register --id outra --unit centro --name 'MARIA SILVA' --birth-date 1980-01-01");
     run("unit zone centro America/Manaus");

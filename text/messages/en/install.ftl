@@ -11,6 +11,29 @@ install-keys-beside-data = Warning: the keys are in { $directory }, on the same 
 install-keys-on-system-disk = Warning: the keys are in { $directory }, on the system disk. A thief of this server gets the keys and the data. Encrypt its disks.
 install-resuming = The installation of { $name } is unfinished. Continuing where it stopped…
 install-finished = The installation of { $name } is finished → plantao status
+install-unchanged = Everything is already as asked. Nothing has changed.
+install-already = This server already runs { $name }, node { $node } of the cluster { $network }. Nothing has changed.
+install-is-member = { $name } is a member, as node { $node }, and has caught up.
+install-member-is-silent = { $name } is node { $node } of the cluster, and does not answer
+install-difference = { $flag } is “{ $found }”, but the command asks for “{ $asked }”
+install-certificate-lacks = the node's certificate lacks --host { $host }
+install-other-purpose =
+    { $is ->
+        [unit] the node is a unit, but the command asks for an off-site node
+       *[other] the node is an off-site node, but the command asks for a unit
+    }
+install-other-lock =
+    { $is ->
+        [locked] the server has the lock, but the command asks for none
+       *[other] the server is not locked, but the command asks for the lock
+    }
+install-other-ca = { $file } is the CA of another cluster
+install-is-retired = { $label } is retired
+install-is-leaving = { $name } is leaving the cluster
+install-change-entry = correct the command, or see how to change the existing entry: plantao { $noun } --help
+install-change-person = correct the command, or change the person: plantao person change { $login } --help
+install-change-certificate = correct the command, or give the other certificate a folder of its own with --out
+install-link-was-shown = The sign-up link is shown only once. For a new one: plantao person reset { $login }
 install-service-enabled = Service plantaod enabled.
 install-runs-without-systemd = The node runs as process { $process }, without systemd, and will not return after a reboot. Log: { $log }
 install-network-ready =

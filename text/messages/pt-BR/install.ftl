@@ -11,6 +11,29 @@ install-keys-beside-data = Atenção: as chaves ficam em { $directory }, no mesm
 install-keys-on-system-disk = Atenção: as chaves ficam em { $directory }, no disco do sistema. Quem levar o servidor leva as chaves e os dados. Criptografe os discos.
 install-resuming = A instalação de { $name } ficou incompleta. Continuando de onde parou…
 install-finished = A instalação de { $name } está concluída → plantao status
+install-unchanged = Já estava tudo como pedido. Nada mudou.
+install-already = Este servidor já roda { $name }, o nó { $node } do cluster { $network }. Nada mudou.
+install-is-member = { $name } faz parte do cluster, como nó { $node }, e está em dia.
+install-member-is-silent = { $name } é o nó { $node } do cluster, e não responde
+install-difference = { $flag } é “{ $found }”, mas o comando pede “{ $asked }”
+install-certificate-lacks = falta --host { $host } no certificado do nó
+install-other-purpose =
+    { $is ->
+        [unit] o nó é de uma unidade, mas o comando pede um nó externo
+       *[other] o nó é externo, mas o comando pede um nó de unidade
+    }
+install-other-lock =
+    { $is ->
+        [locked] o servidor tem a tranca, mas o comando pede um sem tranca
+       *[other] o servidor está sem tranca, mas o comando pede a tranca
+    }
+install-other-ca = { $file } é a AC de outro cluster
+install-is-retired = { $label } está fora de uso
+install-is-leaving = { $name } está saindo do cluster
+install-change-entry = corrija o comando, ou veja como alterar o cadastro existente: plantao { $noun } --help
+install-change-person = corrija o comando, ou altere a pessoa: plantao person change { $login } --help
+install-change-certificate = corrija o comando, ou dê ao outro certificado uma pasta própria com --out
+install-link-was-shown = O link de cadastro só aparece uma vez. Para gerar outro: plantao person reset { $login }
 install-service-enabled = Serviço plantaod ativado.
 install-runs-without-systemd = O nó roda como processo { $process }, sem systemd, e não volta sozinho após reiniciar. Log: { $log }
 install-network-ready =

@@ -1,15 +1,18 @@
 //! Commands that change the directory. Ids follow from labels as in `plantao import`, so a later import finds them.
 
+use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
 use crate::options::Write;
+use crate::repeat::Differences;
 use crate::session::{Change, Session};
 use crate::when::{self, ZONE_DEFAULT, Zone};
 use clap::Args;
+use plantao_client::Written;
 use plantao_client::id::LabelKind;
 use plantao_client::identity::{Slug, WHOLE_NETWORK};
-use plantao_message::Phrase;
+use plantao_message::{Phrase, code, text};
 use plantao_proto::public::v1;
 use plantao_text::say;
 
@@ -66,8 +69,15 @@ pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Fail
     let (id, header) =
         (ids::direct(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?, session.header(&args.write)?);
     let shown = format!("{} ({})", args.name, args.slug);
-    let unit = Some(v1::Unit { id: id.to_wire(), slug: args.slug.to_string(), name: args.name, ..Default::default() });
-    let written = session.cluster()?.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
+    let (slug, name, cluster) = (args.slug.to_string(), args.name, session.cluster()?);
+    let unit = Some(v1::Unit { id: id.to_wire(), slug, name: name.clone(), ..Default::default() });
+    let written = cluster.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.units().await?.1.into_iter().find(|found| found.id == id.to_wire())
+    {
+        let found = Entry { name: &found.name, unit_id: &[], retired_ms: found.retired_ms };
+        compare(("unit", args.slug.as_str()), found, Entry::new(&name, &[]), &cluster).await?;
+    }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
     let exit = session.added((Phrase("unit"), &shown), Change { action: "unit.add", object: id }, &header, written)?;
     if is_new {
@@ -83,10 +93,17 @@ pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<
         ids::unit(&cluster, &unit).await?.to_wire(),
     );
     let shown = format!("{name} ({label})");
-    let practitioner = Some(v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() });
+    let asked = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let practitioner = Some(asked.clone());
     let header = session.header(&write)?;
     let written =
         cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.practitioners(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    {
+        let found = Entry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        compare(("practitioner", &asked.label), found, Entry::new(&asked.name, &asked.unit_id), &cluster).await?;
+    }
     session.added((Phrase("practitioner"), &shown), Change { action: "practitioner.add", object: id }, &header, written)
 }
 
@@ -95,8 +112,57 @@ pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Fa
     let (id, unit_id) =
         (ids::direct(Phrase("room"), LabelKind::Room, &label)?, ids::unit(&cluster, &unit).await?.to_wire());
     let shown = format!("{name} ({label})");
-    let room = Some(v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() });
+    let asked = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let room = Some(asked.clone());
     let header = session.header(&write)?;
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.rooms(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    {
+        let found = Entry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        compare(("room", &asked.label), found, Entry::new(&asked.name, &asked.unit_id), &cluster).await?;
+    }
     session.added((Phrase("room"), &shown), Change { action: "room.add", object: id }, &header, written)
+}
+
+/// The values of a unit, room or professional that `add` sets. A unit has no `unit_id`.
+struct Entry<'a> {
+    name: &'a str,
+    unit_id: &'a [u8],
+    retired_ms: i64,
+}
+
+impl<'a> Entry<'a> {
+    const fn new(name: &'a str, unit_id: &'a [u8]) -> Self {
+        Self { name, unit_id, retired_ms: 0 }
+    }
+}
+
+/// Whether the cluster has kept an earlier entry with this id, by confirming or by refusing the write.
+fn may_exist(written: &Result<Written, Failure>) -> bool {
+    match written {
+        Ok(done) => !done.changed,
+        Err(failure) => failure.code() == code::ALREADY_EXISTS,
+    }
+}
+
+/// Fails if the entry `label` of the command `noun` is not as asked.
+async fn compare(
+    (noun, label): (&str, &str),
+    found: Entry<'_>,
+    asked: Entry<'_>,
+    cluster: &ClusterCalls,
+) -> Result<(), Failure> {
+    let mut differences = Differences::default();
+    differences.compare("--name", found.name, asked.name);
+    if found.unit_id != asked.unit_id {
+        let (_, units) = cluster.units().await?;
+        let slug =
+            |id: &[u8]| units.iter().find(|unit| unit.id == id).map_or_else(|| ids::text(id), |unit| unit.slug.clone());
+        differences.compare("--unit", slug(found.unit_id), slug(asked.unit_id));
+    }
+    if found.retired_ms != 0 {
+        differences.add(text!("install-is-retired", label));
+    }
+    differences.refuse(text!("install-change-entry", noun))
 }

@@ -4,24 +4,23 @@
 //! invitation ─► a machine applies ─► operator compares the code ─► token ─► number ─► certificate ─► caught up ─► votes
 //! ```
 
+use super::growth::{self, ASK_EVERY, SILENCE_MAX, gets_vote, machines, silent};
 use super::join::plain;
-use super::{answers, leader};
+use super::leader;
 use crate::authority::admit;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use crate::{context, input, residence, when};
+use crate::{input, residence, when};
 use clap::Args;
 use plantao_client::config::Ports;
 use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, Invitation, Request, SubjectName, Terms, confirmation_code};
 use plantao_client::{AdminNode, Cluster};
-use plantao_message::{Phrase, text};
-use plantao_proto::admin::v1::{
-    self, Applicant, GetMembersResponse, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
-};
+use plantao_message::Phrase;
+use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::say;
 use serde_json::{Map, Value, json};
@@ -29,11 +28,6 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
-
-const ASK_EVERY: Duration = Duration::from_millis(300);
-const PROGRESS_EVERY: Duration = Duration::from_secs(5);
-/// After the confirmation, the new server may be silent for this long.
-const SILENCE_MAX: Duration = Duration::from_secs(120);
 
 /// For a network of which no machine can be called.
 #[derive(Debug, Args)]
@@ -118,24 +112,11 @@ pub(super) async fn run(
     if let Some(country) = named_there.or(country) {
         residence::confirm(Declared::NodeId(node), &country, session).await;
     }
-    let members = inviting.settle(node).await?;
-    let voters = machines(&members).filter(|node| node.voter).count();
-    session.out.remark(&say!(
-        lang,
-        "install-caught-up",
-        name = inviting.name,
-        machines = machines(&members).count(),
-        voters
-    ));
-    if voters < 3 {
-        session.out.remark(&say!(lang, "install-none-may-fail"));
-    }
-    let (units, all) = (machines(&members).filter(|node| node.keyed).count(), machines(&members).count());
-    let is_closed =
-        async || inviting.leader.get_status().await.is_ok_and(|own| own.door.is_some_and(|door| !door.open));
-    if units >= 2 && all > units && is_closed().await {
-        session.out.remark(&say!(lang, "gateway-suggestion"));
-    }
+    let members = match inviting.place {
+        Place::New { .. } => growth::settle(node, inviting.name.as_str(), |_| true, session).await?.0,
+        Place::Of { .. } => growth::caught_up(node, inviting.name.as_str(), session).await?.1,
+    };
+    growth::advise(inviting.name.as_str(), &members, session).await?;
     Ok(Exit::Done)
 }
 
@@ -223,8 +204,7 @@ impl InvitationFlow<'_> {
     async fn token(&self) -> Result<String, Failure> {
         let made = match &self.place {
             Place::New { keyed, .. } => {
-                let members = self.leader.get_members().await?;
-                let voter = decided_voters(&members) < voters_among(machines(&members).count() + 1);
+                let voter = gets_vote(&self.leader.get_members().await?);
                 let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
                 self.leader.create_join_token(request).await.map(|made| made.token)
             }
@@ -235,53 +215,6 @@ impl InvitationFlow<'_> {
             }
         };
         made.map_err(Failure::of_order)
-    }
-
-    /// Waits until the node has caught up, then promotes learners until the cluster has the right number of voters.
-    async fn settle(&self, node: u64) -> Result<GetMembersResponse, Failure> {
-        let (leader, members) = self.caught_up(node).await?;
-        if matches!(self.place, Place::Of { .. }) {
-            return Ok(members);
-        }
-        let lacking = voters_among(machines(&members).count()).saturating_sub(decided_voters(&members));
-        let learners =
-            machines(&members).filter(|node| node.standing() == Standing::Learner && answers(&members, node));
-        let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
-        let changes: Vec<_> = learners.take(lacking).map(promote).collect();
-        if changes.is_empty() {
-            return Ok(members);
-        }
-        let request =
-            v1::ChangeMembersRequest { changes, reason: format!("member add {}", self.name), ..Default::default() };
-        super::change::send(&self.cluster, leader, request).await?;
-        Ok(self.caught_up(node).await?.1)
-    }
-
-    /// Waits until the node has caught up. Copying may take hours, so the wait times out only if the node is silent.
-    async fn caught_up(&self, id: u64) -> Result<(AdminNode, GetMembersResponse), Failure> {
-        let (mut heard, mut told, lang) = (Instant::now(), Instant::now(), self.session.out.lang);
-        while heard.elapsed() < SILENCE_MAX {
-            sleep(ASK_EVERY).await;
-            context::follow_members(&self.session.global).await;
-            let Ok((leader, members)) = leader(&self.session.admin()?.0).await else { continue };
-            let node = machines(&members).find(|node| node.node_id == id && answers(&members, node));
-            let lag = node.and_then(|node| node.lag_entries);
-            let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
-            if node.is_some_and(super::view::is_up_to_date) && !is_busy {
-                context::follow_members(&self.session.global).await;
-                return Ok((leader, members));
-            }
-            heard = if node.is_some() { Instant::now() } else { heard };
-            if told.elapsed() >= PROGRESS_EVERY {
-                told = Instant::now();
-                let line = lag.map_or_else(
-                    || say!(lang, "install-waiting-for-start", name = self.name),
-                    |lag| say!(lang, "install-catching-up", name = self.name, entries = lag),
-                );
-                self.session.out.remark(&line);
-            }
-        }
-        Err(silent(id))
     }
 
     fn identity(&self, id: u64) -> Identity {
@@ -343,26 +276,5 @@ fn show(
     }
     let item = json!({"invitation": invitation.to_string(), "not_after": when::rfc3339(until_ms), "command": command});
     let table = Table::new(Vec::new(), Vec::new());
-    out.report(&Report { kind: "invitation", head, items: Items::One("invitation", item), table })
-}
-
-/// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
-const fn voters_among(machines: usize) -> usize {
-    match machines {
-        0..=2 => machines,
-        3 | 4 => 3,
-        _ => 5,
-    }
-}
-
-fn machines(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding> {
-    members.nodes.iter().filter(|node| !matches!(node.standing(), Standing::Leaving | Standing::Removed))
-}
-
-fn decided_voters(members: &GetMembersResponse) -> usize {
-    machines(members).filter(|node| node.standing() == Standing::Voter).count()
-}
-
-fn silent(node: u64) -> Failure {
-    Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
+    session.report_change(Report { kind: "invitation", head, items: Items::One("invitation", item), table }, true)
 }

@@ -1,17 +1,18 @@
 //! Adds nodes, as additional members or as replacements. Each node needs a token, which is shown once and only on standard
 //! output, and a command that somebody runs on the new server.
 
+use super::growth::{self, wait_for_root_key};
 use super::invite::{self, CallArgs, Place};
 use super::removal::{self, HasteArgs, RemoveArgs};
 use super::{answers, change, find, find_to_remove, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
 use crate::cmd::lock::Leaving;
-use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
+use crate::repeat::Differences;
 use crate::residence::{CountryArgs, Question};
 use crate::session::{Named, Session};
 use crate::{access, when};
@@ -24,10 +25,7 @@ use plantao_proto::admin::v1::{
 };
 use plantao_text::say;
 use serde_json::{Map, json};
-use std::time::Duration;
 
-/// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
-const KEY_TIME_MAX: Duration = Duration::from_secs(30);
 const HOUR_MS: u64 = 3_600_000;
 
 /// For what kind of node.
@@ -93,11 +91,11 @@ pub(crate) struct ReinitArgs {
 
 /// Runs `member add`.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
-    if let Some(name) = args.name {
+    if let Some(name) = args.name.clone() {
         let (_, members) = leader(&session.admin()?.0).await?;
-        if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
-            let why = text!("cli-node-name", name).to_string();
-            return Err(Failure::BadValue { field: "NAME", why });
+        if let Some(node) = growth::member_named(&members, name.as_str()) {
+            compare(node, &args)?;
+            return growth::confirm_member(node, session).await;
         }
         let country = args.country.choose(name.as_str(), question(session), session).await?;
         let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
@@ -116,6 +114,19 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
     session.out.report(&token(session, &created.token, created.not_after_ms, &members))?;
     session.out.note(&text!("cli-token-once"));
     Ok(Exit::Done)
+}
+
+/// Fails if the member that has the name is not as the command describes it.
+fn compare(node: &NodeStanding, args: &AddArgs) -> Result<(), Failure> {
+    let mut differences = Differences::default();
+    if node.keyed == args.off_site {
+        differences.add(text!("install-other-purpose", is = if node.keyed { "unit" } else { "off-site" }));
+    }
+    args.country.named().into_iter().for_each(|country| differences.compare("--country", &node.country, country));
+    if node.standing() == Standing::Leaving {
+        differences.add(text!("install-is-leaving", name = node.name));
+    }
+    differences.refuse(text!("cli-node-name", name = node.name))
 }
 
 fn question(session: &Session) -> Question {
@@ -221,23 +232,6 @@ async fn by_invitation(
 async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure> {
     let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
     Ok(Leaving::block(session, &status.members, &[old.node_id]).await)
-}
-
-/// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
-async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
-    let began = tokio::time::Instant::now();
-    loop {
-        let sealed = Status::merge(&status::ask(&session.admin()?.0).await).map(|status| status.sealed_units());
-        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| meant(name)));
-        if sealed.is_empty() {
-            return Ok(Exit::Done);
-        }
-        if began.elapsed() >= KEY_TIME_MAX {
-            session.out.line(&say!(session.out.lang, "member-still-sealed", names = sealed.join(", ")));
-            return Ok(Exit::GoalNotMet);
-        }
-        tokio::time::sleep(Duration::from_millis(300)).await;
-    }
 }
 
 /// Asks the node itself, because the leader may have heard from it just before it was switched off.

@@ -7,6 +7,7 @@
 //! ```
 
 mod change;
+mod growth;
 mod invite;
 mod join;
 mod removal;

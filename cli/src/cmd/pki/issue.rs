@@ -5,13 +5,16 @@ use crate::authority::{AuthorityArgs, admit};
 use crate::failure::Failure;
 use crate::input;
 use crate::options::role;
+use crate::repeat::Differences;
 use crate::session::Session;
 use clap::Args;
+use plantao_client::Cluster;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
 use plantao_client::pki::{Authority, IssuedRecord, Request, Terms};
-use plantao_client::transport::Marks;
+use plantao_client::transport::{CredentialsPaths, Marks};
+use plantao_message::text;
 use plantao_text::say;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 const DAY_SECONDS: u64 = 86_400;
@@ -59,12 +62,19 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let (authority, lang, now) = (args.authority.open(session)?, session.out.lang, SystemTime::now());
     let (request, file) = request(args, &authority)?;
     let network = request.terms.marks.leased.then(|| session.admin()).transpose()?;
-    let leaf = match &args.request {
-        Some(path) => {
-            let pem = input::file(path, REQUEST_BYTES_MAX)?;
-            authority.prepare_for(&String::from_utf8_lossy(&pem), &request, &args.out, &file, now)?
+    let pem = args.request.as_ref().map(|path| input::file(path, REQUEST_BYTES_MAX)).transpose()?;
+    let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
+    if let Some(issued) = authority.issued_before(&request, pem.as_deref(), (&args.out, &file), now)?
+        && is_accepted(&issued.record, network.as_ref().map(|(network, _)| network)).await?
+    {
+        return session.report_change(issued_view(lang, &session.zone, &issued), false);
+    }
+    let leaf = match &pem {
+        Some(pem) => authority.prepare_for(pem, &request, &args.out, &file, now)?,
+        None => {
+            compare(&request, &authority, &args.out, &file)?;
+            authority.prepare(&request, &args.out, &file, now)?
         }
-        None => authority.prepare(&request, &args.out, &file, now)?,
     };
     if let Some((network, _)) = network {
         admit(&network, leaf.record()).await?;
@@ -75,11 +85,33 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.remark(&say!(lang, "install-without-host"));
     }
-    session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))?;
+    session.report_change(issued_view(lang, &session.zone, &leaf.write()?), true)?;
     if args.whom.name.is_some() && args.request.is_none() {
         session.advise(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
     }
     Ok(())
+}
+
+/// `network` is given if the certificate needs a lease.
+async fn is_accepted(record: &IssuedRecord, network: Option<&Cluster>) -> Result<bool, Failure> {
+    let Some(network) = network else { return Ok(true) };
+    Ok(network.accepts(record).await?)
+}
+
+/// Fails if `directory` has a certificate and a key of this name with other content.
+fn compare(asked: &Request, authority: &Authority, directory: &Path, name: &Slug) -> Result<(), Failure> {
+    let paths = CredentialsPaths::in_directory(directory, name.as_str());
+    let record = authority.record_of(&std::fs::read(paths.certificate).unwrap_or_default())?;
+    let Some(record) = record.filter(|_| paths.key.exists()) else { return Ok(()) };
+    let (found, mut differences) = (Request::like(&record)?, Differences::default());
+    let names = |request: &Request| Vec::from_iter(request.names.iter().map(ToString::to_string)).join(",");
+    differences.compare("--role, --unit", &found.identity, &asked.identity);
+    differences.compare("--host", names(&found), names(asked));
+    differences.compare("--leased, --may-name", &found.terms.marks, &asked.terms.marks);
+    if let Some((found, asked)) = found.terms.lifetime.zip(asked.terms.lifetime) {
+        differences.compare("--days", found.as_secs() / DAY_SECONDS, asked.as_secs() / DAY_SECONDS);
+    }
+    differences.refuse(text!("install-change-certificate"))
 }
 
 /// Records a certificate that needs no lease in the cluster, so that `pki list`, `pki revoke` and histories know its name. The

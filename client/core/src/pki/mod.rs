@@ -36,7 +36,7 @@ pub use follow::{FollowError, RootFollower};
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code, locked_tls};
 pub use operator::{AccessError, OperatorAccess};
-pub use request::{Answered, KeyRequest};
+pub use request::{Answered, KeyRequest, certifies, names_in};
 pub use revocation::{
     LIST_LIFETIME, LIST_LIFETIME_MAX, ParseReasonError, RevocationReason, RevokedRecord, SignedLists,
 };

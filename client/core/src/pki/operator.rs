@@ -41,7 +41,7 @@ pub enum AccessError {
 }
 
 impl OperatorAccess<'_> {
-    /// Writes certificate, key and context, and makes that context the current one.
+    /// Writes certificate, key and context, and makes that context the current one. Keeps a certificate that still works.
     pub async fn grant(&self, authority: &Authority) -> Result<Cluster, AccessError> {
         let cluster = authority.cluster();
         let mut contexts = Contexts::load_or_empty(self.contexts)?;
@@ -51,7 +51,6 @@ impl OperatorAccess<'_> {
             let request = Request { terms, ..Request::of_operator(cluster, &self.name) };
             authority.prepare_overwriting(&request, &directory, &self.name, SystemTime::now())?.write()
         };
-        issue(Terms::default())?;
         let files = CredentialsPaths::in_directory(Path::new(cluster.as_str()), self.name.as_str());
         let context = Context {
             cluster: cluster.to_string(),
@@ -64,11 +63,30 @@ impl OperatorAccess<'_> {
             follow_members: true,
             ..Context::default()
         };
-        contexts.contexts.insert(cluster.to_string(), context);
+        let saved = contexts.contexts.insert(cluster.to_string(), context.clone());
         contexts.current = Some(cluster.to_string());
-        contexts.save(self.contexts)?;
+        let open = |contexts: &Contexts| -> Result<Cluster, AccessError> {
+            Ok(Cluster::open(&contexts.get(None, self.contexts)?.1, &self.options)?)
+        };
 
-        let network = Cluster::open(&contexts.get(None, self.contexts)?.1, &self.options)?;
+        let wanted = Request::of_operator(cluster, &self.name);
+        if let Some(issued) = authority.issued_before(&wanted, None, (&directory, &self.name), SystemTime::now())?
+            && let network = open(&contexts)?
+            && network.accepts(&issued.record).await.unwrap_or(false)
+        {
+            // A saved context that has this address may know further nodes.
+            let is_same = |saved: &Context| {
+                saved.endpoints.contains(&self.node.public())
+                    && (&saved.cert, &saved.authority) == (&context.cert, &context.authority)
+            };
+            contexts.contexts.extend(saved.filter(is_same).map(|saved| (cluster.to_string(), saved)));
+            contexts.save(self.contexts)?;
+            return Ok(network);
+        }
+
+        issue(Terms::default())?;
+        contexts.save(self.contexts)?;
+        let network = open(&contexts)?;
         if let Err(error) = network.admit((&issue(Terms::leased())?.record).into()).await {
             issue(Terms::default())?;
             return Err(AccessError::NotAdmitted(error));

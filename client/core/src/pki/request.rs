@@ -3,17 +3,25 @@
 
 use super::Issued;
 use super::index::IssuedRecord;
-use super::{Authority, Error, Request, Unwritten, hexadecimal, params_of, serial};
+use super::{
+    Authority, BUNDLE_BYTES_MAX, Error, Request, SubjectName, Terms, Unwritten, hexadecimal, params_of, serial,
+};
 use crate::files::{self};
 use crate::identity::Identity;
 use crate::identity::Slug;
 use crate::transport::CredentialsPaths;
-use crate::transport::Fingerprint;
+use crate::transport::{Credentials, Fingerprint, Leaf, unix_seconds};
 use rcgen::string::Ia5String;
-use rcgen::{CertificateParams, CertificateSigningRequestParams, DistinguishedName, KeyPair, SanType};
+use rcgen::{
+    CertificateParams, CertificateSigningRequestParams, DistinguishedName, KeyPair, PublicKeyData as _, SanType,
+};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject as _;
 use std::fmt;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
+use x509_parser::extensions::GeneralName;
 use zeroize::Zeroizing;
 
 /// A real certificate request is smaller than 1 KiB.
@@ -77,7 +85,65 @@ pub struct Answered {
     pub certificate_pem: String,
 }
 
+/// Whether a certificate is for the key of a certificate request. Does not check who signed the certificate.
+#[must_use]
+pub fn certifies(certificate_pem: &[u8], request_pem: &str) -> bool {
+    let leaf = CertificateDer::from_pem_slice(certificate_pem).ok().and_then(|der| Leaf::from_der(&der).ok());
+    let asked = CertificateSigningRequestParams::from_pem(request_pem).ok();
+    leaf.zip(asked).is_some_and(|(leaf, asked)| leaf.key == Fingerprint::of(asked.public_key.der_bytes()))
+}
+
+/// Returns the host names and addresses in a certificate. Bytes that are no certificate have none.
+#[must_use]
+pub fn names_in(certificate_pem: &[u8]) -> Vec<SubjectName> {
+    let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Vec::new() };
+    let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&der) else { return Vec::new() };
+    let name = |name: &GeneralName<'_>| match *name {
+        GeneralName::DNSName(name) => Some(SubjectName::Dns(name.to_owned())),
+        GeneralName::IPAddress(bytes) => {
+            let v4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok().map(SubjectName::Ip)
+        }
+        _ => None,
+    };
+    let names = certificate.subject_alternative_name().ok().flatten();
+    names.iter().flat_map(|names| &names.value.general_names).filter_map(name).collect()
+}
+
 impl Authority {
+    /// Returns the index entry of a certificate that this CA has issued and not revoked.
+    pub fn record_of(&self, certificate_pem: &[u8]) -> Result<Option<IssuedRecord>, Error> {
+        let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Ok(None) };
+        let fingerprint = Fingerprint::of(&der).to_string();
+        Ok(self.list()?.into_iter().find(|record| record.fingerprint == fingerprint && record.revoked.is_none()))
+    }
+
+    /// Returns the certificate `name` in `directory`, if issuing `wanted` again would gain nothing: it has the same content and
+    /// today's roots, and is not due for renewal. It must fit `request_pem`, or else the key beside it.
+    pub fn issued_before(
+        &self,
+        wanted: &Request,
+        request_pem: Option<&str>,
+        (directory, name): (&Path, &Slug),
+        now: SystemTime,
+    ) -> Result<Option<Issued>, Error> {
+        let paths = CredentialsPaths::in_directory(directory, name.as_str());
+        let read = |path| files::read(path, BUNDLE_BYTES_MAX).unwrap_or_default();
+        let pem = read(&paths.certificate);
+        let Some(record) = self.record_of(&pem)? else { return Ok(None) };
+        let fits_key =
+            request_pem.map_or_else(|| Credentials::load(&paths, now).is_ok(), |asked| certifies(&pem, asked));
+        let issued = Request::like(&record)?;
+        let lifetime = wanted.terms.lifetime.or(issued.terms.lifetime);
+        let is_same = issued == Request { terms: Terms { lifetime, ..wanted.terms.clone() }, ..wanted.clone() }
+            && record.root == Some(self.root.to_string())
+            && read(&paths.roots) == self.roots_pem.as_bytes()
+            && unix_seconds(now) < record.renewal_due();
+        let CredentialsPaths { certificate, key, roots } = paths;
+        let key = if request_pem.is_some() { PathBuf::new() } else { key };
+        Ok((fits_key && is_same).then_some(Issued { record, certificate, key, roots }))
+    }
+
     /// Issues a certificate for the key in a certificate request. Only `wanted` decides the certificate's content.
     pub fn answer(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<Answered, Error> {
         if request_pem.len() > REQUEST_BYTES_MAX {

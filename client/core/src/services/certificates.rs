@@ -57,6 +57,17 @@ impl Cluster {
             Ok(listed.response_to::<v1::ListCertificatesRequest>().certificates)
         })
     }
+
+    /// Whether the cluster accepts this certificate: it is not revoked, and has a lease if it needs one.
+    pub fn accepts<'a>(&'a self, record: &'a IssuedRecord) -> BoxFuture<'a, Result<bool, Error>> {
+        Box::pin(async move {
+            let is_it =
+                |known: &v1::KnownCertificate| known.certificate.as_ref().is_some_and(|it| it.serial == record.serial);
+            let known = self.certificates().await?.into_iter().find(is_it);
+            Ok(known
+                .map_or(!record.marks().leased, |known| known.revoked_ms.is_none() && known.lease_days_left != Some(0)))
+        })
+    }
 }
 
 impl From<&IssuedRecord> for v1::Certificate {

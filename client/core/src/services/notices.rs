@@ -15,12 +15,13 @@ const RETIRE_TIME_MAX: Duration = Duration::from_secs(15);
 impl Cluster {
     /// Replaces the settings of e-mail on all nodes.
     pub fn set_mail(&self, mail: v1::Mail) -> BoxFuture<'_, Result<(), Error>> {
-        self.change_mail(v1::SetMailRequest { mail: Some(mail), ..Default::default() })
+        let request = v1::SetMailRequest { mail: Some(mail), ..Default::default() };
+        Box::pin(async move { self.change_mail(request).await.map(drop) })
     }
 
     /// Changes the e-mail settings, except those that `request` marks to keep.
-    pub fn change_mail(&self, request: v1::SetMailRequest) -> BoxFuture<'_, Result<(), Error>> {
-        Box::pin(async move { self.ask_any_admin(Call::new(request)).await.map(drop) })
+    pub fn change_mail(&self, request: v1::SetMailRequest) -> BoxFuture<'_, Result<v1::SetMailResponse, Error>> {
+        typed::<v1::SetMailRequest>(self.ask_any_admin(Call::new(request)))
     }
 
     /// Returns the e-mail settings and the unsent messages.

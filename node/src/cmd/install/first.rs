@@ -1,5 +1,6 @@
 //! `plantaod setup`: installs the first server of a new or restored cluster.
 
+use super::installed::{self, Change, Wanted};
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
 use super::service::Service;
@@ -25,6 +26,9 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use tokio::runtime::Handle;
+
+/// The files that make a directory a CA. The name of its key file is known only once the key exists.
+const CA_FILES: [&str; 2] = ["ca.crt", "authority.json"];
 
 /// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
 #[derive(Debug, clap::Args)]
@@ -57,12 +61,14 @@ pub(in crate::cmd) struct Setup {
     no_mail: bool,
     #[arg(long, requires = "restore", help = "help-server-install-first-setup-images-later")]
     images_later: bool,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, conflicts_with = "restore", help = "help-server-inspect-verify-output")]
+    output: Output,
     #[command(flatten)]
     config: ConfigArguments,
 }
 
 pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> anyhow::Result<()> {
-    let lang = console.lang;
+    let (lang, console) = (console.lang, console.with_output(arguments.output));
     let mut machine = arguments.machine.inspect(&arguments.config, console)?;
     let contexts = Contexts::default_path()?;
     match machine.unfinished.clone() {
@@ -83,7 +89,13 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             return runtime.block_on(starting).context(NOT_FINISHED);
         }
         Some(Unfinished::Join) => bail!(Phrase("server-server-unfinished-installation")),
-        None => {}
+        None if machine.is_installed() && arguments.restore.is_empty() => {
+            // The CA drive is usually locked away by now.
+            let roots = arguments.authority.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
+            let (cluster, name) = (arguments.network.as_ref(), arguments.name.as_ref());
+            return machine.confirm_installed(&Wanted { cluster, name, purpose: Some(Purpose::Unit), roots });
+        }
+        None => machine.clear()?,
     }
     let archive = arguments.archive();
     let question =
@@ -99,10 +111,10 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     )?;
     let medium = std::path::absolute(medium)?;
     ensure!(!machine.holds(&medium), text!("server-on-disk-of-server", medium));
-    ensure!(!medium.join("ca.crt").exists(), text!("server-already-holds-ca", medium));
+    ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
     let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
-    ensure!(is_new, text!("server-you-context-of-name-already", network));
+    ensure!(is_new, text!("server-you-context-of-name-already", network, name));
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
@@ -114,6 +126,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     };
     let config = machine.prepare(&name, &ports, Purpose::Unit)?;
     let authority = certify(&mut machine, &config, &network, &medium, &phrase)?;
+    machine.claim_data()?;
     match &archive {
         Some(archive) => {
             let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Hold };
@@ -125,10 +138,8 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
             match &arguments.recovery_file {
                 Some(file) => {
+                    machine.written.add(Some(file.clone()).filter(|file| *file != Path::new("-") && !file.exists()))?;
                     init::write_phrase(file, &phrase)?;
-                    if file.as_os_str() != "-" {
-                        machine.undo_on_failure(file.clone());
-                    }
                 }
                 None => show_paper(&phrase, console)?,
             }
@@ -176,6 +187,7 @@ async fn start(
         network = authority.cluster(),
         medium = authority.directory().display()
     ));
+    installed::report(&installed::identity(config)?, Change::Made, console);
     Ok(())
 }
 
@@ -212,8 +224,9 @@ fn certify(
         std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
     let (before, now) = (files(), SystemTime::now());
+    machine.written.add(CA_FILES.map(|file| medium.join(file)))?;
     let authority = Authority::create_with(network, medium, Some(Passphrase::new(&phrase.to_text())), now);
-    files().into_iter().filter(|file| !before.contains(file)).for_each(|file| machine.undo_on_failure(file));
+    machine.written.add(files().into_iter().filter(|file| !before.contains(file)))?;
     let (authority, key) = (authority?, KeyRequest::new(None)?);
     let identity = Identity::Node { cluster: network.clone(), id: 1 };
     let wanted = Request { identity, names: machine.hosts.clone(), terms: Terms::leased() };

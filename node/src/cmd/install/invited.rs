@@ -1,5 +1,6 @@
 //! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
 
+use super::installed::{self, Change, Wanted};
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use super::service::check_free;
 use super::{called, locking};
@@ -19,7 +20,7 @@ use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::peer::StandIn;
 use plantao_node_services::join::call_back::{self, Found};
 use plantao_node_services::join::convert;
-use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use std::path::Path;
@@ -64,8 +65,15 @@ pub(super) async fn join_through(
         }
         start(&machine, &config).await?;
         console.say(text!("install-finished", name));
+        installed::report(&installed::identity(&config)?, Change::Made, console);
         return Ok(());
     }
+    // Only the invitation that this server has joined with counts as a repetition. Any other asks for a new node.
+    let (used, fingerprint) = (machine.file.with_extension("invitation"), invitation.key()?.to_string());
+    if machine.is_installed() && std::fs::read_to_string(&used).is_ok_and(|used| used == fingerprint) {
+        return machine.confirm_installed(&Wanted::default());
+    }
+    machine.clear()?;
     let tls = match stand_in {
         Some(stand_in) => tls_through(stand_in, invitation).await?,
         None => tls(invitation, &mut machine, console)?,
@@ -115,11 +123,14 @@ pub(super) async fn join_through(
     };
 
     machine.write_certificate(&config, &key, &answer.certificate_pem, &answer.roots_pem)?;
+    machine.claim_data()?;
     DataDir::new(&config.node.data_dir).create()?;
     let joined = make_directory(&config, answer.joined.unwrap_or_default(), phrase, &Platform::default())?;
     if !answer.page_certificate_pem.is_empty() {
         machine.write_page(&config, &page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
     }
+    machine.written.add([used.clone()])?;
+    write_durably(&used, fingerprint.as_bytes())?;
     machine.commit(purpose, &Unfinished::Join)?;
     if let Some(stand_in) = stand_in.take() {
         wait_until_member(&stand_in, joined.identity.node.0).await;
@@ -130,6 +141,7 @@ pub(super) async fn join_through(
     if let Some(key_box) = &machine.key_box {
         locking::report_keepers(key_box, &config, console).await?;
     }
+    installed::report(&joined.identity, Change::Made, console);
     joined.rooted.context(Phrase("server-recovery-key-did-not-open"))
 }
 

@@ -32,6 +32,11 @@ pub(super) struct LockArguments {
 }
 
 impl LockArguments {
+    /// Returns whether the flags ask for the lock, or `None` if they leave that open.
+    pub(super) fn named(&self) -> Option<bool> {
+        (self.lock || self.no_lock || self.card_file.is_some()).then_some(!self.no_lock)
+    }
+
     /// Decides whether to lock a unit. Fails early if locking would fail later, and writes nothing.
     pub(super) fn decide(&self, is_trial: bool) -> anyhow::Result<bool> {
         if self.no_lock || is_trial && !self.lock && self.card_file.is_none() {

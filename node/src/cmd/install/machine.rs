@@ -4,6 +4,7 @@ use super::defaults::{self, KEY_MEDIUM};
 use super::locking::{self, LockArguments};
 use super::page::{self, Page};
 use super::service::Service;
+use super::undo::{UndoList, contents};
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{Contents, KeyBox, Stage, card};
@@ -36,21 +37,21 @@ pub(super) const NOT_FINISHED: Phrase = Phrase("server-installation-not-finished
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct MachineArguments {
     #[arg(long, value_name = "HOST", help = "help-server-install-machine-host")]
-    host: Vec<SubjectName>,
+    pub(super) host: Vec<SubjectName>,
     #[arg(long, value_name = "HOST", help = "help-server-install-machine-page-host")]
-    page_host: Option<SubjectName>,
+    pub(super) page_host: Option<SubjectName>,
     #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-server-install-machine-port")]
-    port: u16,
+    pub(super) port: u16,
     #[arg(long, value_name = "NAME", help = "help-server-install-machine-site")]
-    site: Option<Slug>,
+    pub(super) site: Option<Slug>,
     #[arg(long, value_name = "COUNTRY", help = "help-server-install-machine-country")]
-    country: Option<Country>,
+    pub(super) country: Option<Country>,
     #[arg(long, value_name = "DIR", help = "help-server-install-machine-keys")]
-    keys: Option<PathBuf>,
+    pub(super) keys: Option<PathBuf>,
     #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL", help = "help-server-install-machine-trial")]
     trial: Option<PathBuf>,
     #[command(flatten)]
-    locking: LockArguments,
+    pub(super) locking: LockArguments,
 }
 
 /// A unit decrypts patients' content. An off-site node only stores it.
@@ -86,14 +87,14 @@ impl Unfinished {
     }
 }
 
-/// A server without a working node. Dropping it before [`Machine::commit`] removes what was written.
+/// A server that is being installed. Dropping it before [`Machine::commit`] removes what was written.
 pub(in crate::cmd) struct Machine<'a> {
-    arguments: &'a MachineArguments,
+    pub(super) arguments: &'a MachineArguments,
     settings: &'a [String],
-    console: Console,
-    file: PathBuf,
+    pub(super) console: Console,
+    pub(super) file: PathBuf,
     data: PathBuf,
-    keys: PathBuf,
+    pub(super) keys: PathBuf,
     service: Service,
     /// The names and addresses in the certificate. Other nodes connect to the first.
     pub(super) hosts: Vec<SubjectName>,
@@ -109,8 +110,8 @@ pub(in crate::cmd) struct Machine<'a> {
     /// Whether the server's keys go into a key store.
     is_to_lock: bool,
     pub(super) key_box: Option<KeyBox>,
-    /// The paths to remove on failure. Only paths that held nothing before are listed.
-    written: Vec<PathBuf>,
+    /// The paths to remove on failure.
+    pub(super) written: UndoList,
     /// Excludes concurrent installations. Without this lock, a forgotten `join` would remove the keys and data of a later one.
     lock: Option<fs::File>,
 }
@@ -124,7 +125,7 @@ impl MachineArguments {
         self.locking.check_for_token(config, config_file)
     }
 
-    /// Inspects the server, and fails if it already has a node.
+    /// Inspects the server, and writes nothing.
     pub(in crate::cmd) fn inspect<'a>(
         &'a self,
         config: &'a ConfigArguments,
@@ -137,13 +138,6 @@ impl MachineArguments {
             None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
         };
         let (unfinished, key_box) = (Unfinished::read(&file), KeyBox::find(&file)?);
-        if unfinished.is_none() {
-            ensure!(!file.exists(), text!("server-server-node-already-exists-to-reuse", file));
-            let is_empty = contents(&data).next().is_none();
-            ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data));
-            let lock = KeyBox::directory(&file);
-            ensure!(key_box.is_none(), text!("server-holds-keys-of-earlier-installation", keys = lock.display()));
-        }
         let has_medium =
             self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
         let keys = match &self.keys {
@@ -151,7 +145,7 @@ impl MachineArguments {
             None if has_medium => KEY_MEDIUM.into(),
             None => file.with_file_name("keys"),
         };
-        let (hosts, written) = (Vec::new(), Vec::new());
+        let (hosts, written) = (Vec::new(), UndoList::new(&file));
         Ok(Machine {
             arguments: self,
             settings: &config.set,
@@ -175,6 +169,25 @@ impl MachineArguments {
 }
 
 impl Machine<'_> {
+    pub(super) fn is_installed(&self) -> bool {
+        self.file.exists() && self.unfinished.is_none()
+    }
+
+    /// Removes the files of an installation that was killed, and fails if the server has any other node's files.
+    pub(super) fn clear(&mut self) -> anyhow::Result<()> {
+        ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
+        if self.draft().exists() {
+            self.reserve()?;
+            UndoList::left_over(&self.file).undo();
+            self.key_box = KeyBox::find(&self.file)?;
+        }
+        let is_empty = contents(&self.data).next().is_none();
+        ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data = self.data.display()));
+        let lock = KeyBox::directory(&self.file);
+        ensure!(self.key_box.is_none(), text!("server-holds-keys-of-earlier-installation", keys = lock.display()));
+        Ok(())
+    }
+
     /// Prepares for a connection from the inviting node, at the address that the operator put in the invitation. Returns the
     /// local listener for it.
     pub(super) fn expect_call(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
@@ -233,17 +246,20 @@ impl Machine<'_> {
 
     fn make_box(&mut self, name: &Slug) -> anyhow::Result<()> {
         let file = self.arguments.locking.card_file.as_deref();
+        card::check_place(file)?;
+        self.written.add(file.filter(|file| *file != "-").map(Path::to_owned))?;
         let card = card::hand_over(name.as_str(), file, self.console)?;
         let folder = if self.is_trial() { KeyBox::trial_folder() } else { KeyBox::machine_folder() };
-        self.written
-            .extend(file.map(Path::to_owned).into_iter().chain([KeyBox::directory(&self.file), folder.0.clone()]));
+        self.written.add([KeyBox::directory(&self.file), folder.0.clone()])?;
         self.key_box = Some(KeyBox::create(&self.file, folder, &card, &Contents::new(Stage::Done))?);
         Ok(())
     }
 
-    /// Removes `path` if the installation fails.
-    pub(super) fn undo_on_failure(&mut self, path: PathBuf) {
-        self.written.push(path);
+    /// Announces that the caller now fills the data directory.
+    pub(super) fn claim_data(&mut self) -> anyhow::Result<()> {
+        let is_empty = contents(&self.data).next().is_none();
+        ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data = self.data.display()));
+        self.written.add([self.data.clone()])
     }
 
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
@@ -251,16 +267,16 @@ impl Machine<'_> {
         self.reserve()?;
         // Another installation may have finished while this one asked its questions.
         ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
+        self.written.add([self.draft()])?;
+        write_durably(&self.draft(), self.configuration(name, ports, purpose)?.as_bytes())?;
         create_dir_durably(&self.keys)?;
         if self.is_to_lock {
             self.make_box(name)?;
         }
         for key in self.key_files(purpose).into_iter().filter(|key| !is_on_disk(key)) {
+            self.written.add([key.clone()])?;
             self.service.write_key(self.key_box.as_ref(), &key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
-            self.written.push(key);
         }
-        self.written.push(self.draft());
-        write_durably(&self.draft(), self.configuration(name, ports, purpose)?.as_bytes())?;
         let config = ConfigArguments { config: self.draft(), set: Vec::new() }.load()?;
         if !config.doubts.is_empty() {
             return Err(LoadError::Faults { faults: config.doubts }.into());
@@ -274,7 +290,6 @@ impl Machine<'_> {
         for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
             TcpListener::bind(address).with_context(|| text!("server-cannot-opened", address))?;
         }
-        self.written.push(self.data.clone());
         Ok(config)
     }
 
@@ -300,10 +315,9 @@ impl Machine<'_> {
         if list.exists() {
             fs::remove_file(&list).with_context(|| text!("system-cannot-write", path = list.display()))?;
         }
-        self.written.push(tls.key.clone());
+        self.written.add([&tls.key, &tls.certificate, &tls.roots].map(PathBuf::clone))?;
         self.service.write_key(self.key_box.as_ref(), &tls.key, key.key_pem().as_bytes())?;
         for (path, text) in [(&tls.certificate, certificate), (&tls.roots, roots)] {
-            self.written.push(path.clone());
             write_durably(path, text.as_bytes())?;
         }
         Ok(())
@@ -316,7 +330,7 @@ impl Machine<'_> {
         certificate: &str,
         roots: &str,
     ) -> anyhow::Result<()> {
-        self.written.push(self.page().settings_file());
+        self.written.add([self.page().settings_file()])?;
         let hosts = page::hosts(self.arguments.page_host.as_ref(), config.listen.public, &self.hosts);
         self.page().write(config.listen.public, &hosts, key, certificate, roots)
     }
@@ -328,10 +342,10 @@ impl Machine<'_> {
         }
         self.service.let_read(&self.keys)?;
         self.service.let_read(&self.draft())?;
-        self.written.push(Unfinished::file(&self.file));
+        self.written.add([Unfinished::file(&self.file)])?;
         write_durably(&Unfinished::file(&self.file), by.text().as_bytes())?;
         rename_durably(&self.draft(), &self.file)?;
-        self.written.clear();
+        self.written.discard();
         if self.is_to_lock {
             return Ok(());
         }
@@ -349,6 +363,7 @@ impl Machine<'_> {
     /// Loads the configuration that an unfinished installation has put in place.
     pub(super) fn resume(&mut self) -> anyhow::Result<Config> {
         self.reserve()?;
+        self.written.discard();
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
         let is_as_begun = self.key_box.is_some() || !self.arguments.locking.lock;
         ensure!(is_as_begun, Phrase("server-installation-began-without-lock"));
@@ -373,7 +388,7 @@ impl Machine<'_> {
         Ok(fs::remove_file(Unfinished::file(&self.file))?)
     }
 
-    fn page(&self) -> Page<'_> {
+    pub(super) fn page(&self) -> Page<'_> {
         Page { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
     }
 
@@ -446,27 +461,28 @@ impl Machine<'_> {
         if self.is_trial() {
             values.push(("chunks.simulated_media", true.into()));
         }
+        for (key, value) in self.settings()? {
+            values.retain(|(other, _)| *other != key);
+            values.push((key, value));
+        }
+        Ok(sections(&values))
+    }
+
+    /// Parses the values of `--set`. Of two values for one key, the later one counts.
+    pub(super) fn settings(&self) -> anyhow::Result<Vec<(&str, toml::Value)>> {
+        let mut values: Vec<(&str, toml::Value)> = Vec::new();
         for setting in self.settings {
             let (key, value) = setting.split_once('=').context(Phrase("server-set-takes-key-value"))?;
             values.retain(|(other, _)| *other != key);
             values.push((key, value.parse().unwrap_or_else(|_| value.into())));
         }
-        Ok(sections(&values))
+        Ok(values)
     }
 }
 
 impl Drop for Machine<'_> {
     fn drop(&mut self) {
-        for path in &self.written {
-            // Errors of the cleanup are ignored, so that the original failure is reported.
-            let remove = |path: &Path| fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
-            if *path == self.data {
-                contents(path).for_each(|entry| drop(remove(&entry)));
-                let _ = fs::remove_dir(path);
-            } else {
-                let _ = remove(path);
-            }
-        }
+        self.written.undo();
     }
 }
 
@@ -474,12 +490,6 @@ impl Drop for Machine<'_> {
 /// memory.
 fn is_on_disk(key: &Path) -> bool {
     key.exists() && KeyFolder::of(key).is_none()
-}
-
-/// Lists a directory, without the `lost+found` of a fresh file system.
-fn contents(directory: &Path) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    entries.filter(|entry| entry.file_name() != "lost+found").map(|entry| entry.path())
 }
 
 fn sections(values: &[(&str, toml::Value)]) -> String {

@@ -5,10 +5,12 @@
 //! ```
 //! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
 //! A later failure leaves the file `plantaod.unfinished`, and the same command then does the remaining steps.
+//! On a server that is installed, the command only compares its flags with the node.
 
 mod called;
 mod defaults;
 mod first;
+mod installed;
 mod invited;
 pub(super) mod locking;
 mod machine;
@@ -17,9 +19,11 @@ mod page;
 mod relay;
 mod residence;
 mod service;
+mod undo;
 
 pub(super) use defaults::removable_medium;
 pub(super) use first::{Setup, setup};
+pub(super) use installed::{Change, report};
 pub(super) use invited::join;
 pub(super) use machine::MachineArguments;
 pub(super) use moving::{Move, move_to};

@@ -108,6 +108,11 @@ impl Page<'_> {
         own.into_iter().flatten().chain([self.settings_file()]).collect()
     }
 
+    /// Returns the host name in the web app's links, if this server has a web app.
+    pub(super) fn first_host(&self) -> Option<String> {
+        Some(self.path("PLANTAO_WEB_HOST")?.to_str()?.split(',').next()?.to_owned())
+    }
+
     fn directory(&self) -> Option<PathBuf> {
         self.path("PLANTAO_WEB_DIR").or_else(|| self.places().ok().map(|(_, directory, _)| directory))
     }

@@ -43,7 +43,7 @@ pub(in crate::cmd) struct Relay {
 pub(in crate::cmd) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result<()> {
     ensure!(arguments.machine.has_host(), Phrase("server-add-host-with-name-units"));
     let inspect = || arguments.machine.inspect(&arguments.config, console);
-    let address = inspect()?.peer_listener();
+    let address = inspect().and_then(|mut machine| machine.clear().map(|()| machine.peer_listener()))?;
     let clock: SharedClock = Arc::new(SystemClock);
     let tls = TlsReloader::start(paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
         .context(Phrase("server-certificates-cannot-used"))?;

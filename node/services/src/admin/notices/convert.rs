@@ -43,6 +43,10 @@ fn mail(wire: v1::Mail) -> Mail {
     Mail { server, security, roots, user, password: Password(password), from, to, contact, monitor: None }
 }
 
+pub(super) fn is_stored(view: &dyn View, mail: &Mail) -> Result<bool, Error> {
+    Ok(rows::mail(view)? == *mail)
+}
+
 pub(super) fn set(mail: Mail) -> Command {
     Command::SetMail(mail)
 }

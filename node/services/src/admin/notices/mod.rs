@@ -29,10 +29,14 @@ impl rpc::admin::NoticeService for Notices {
         if wanted.new_login && mail.user.is_empty() {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-mail-server-no-login")));
         }
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        if convert::is_stored(&**self.requests.state(), &mail).map_err(|error| status(&error))? {
+            return Ok(Response::new(v1::SetMailResponse { unchanged: true }));
+        }
         order(&self.requests, &request, |_| Ok(convert::set(mail))).await?;
         // Wait until this node has applied the change, because the caller sends a test message next.
         let _ = self.requests.up_to_date().await;
-        Ok(Response::new(v1::SetMailResponse {}))
+        Ok(Response::new(v1::SetMailResponse { unchanged: false }))
     }
 
     async fn get_mail(&self, _: Request<v1::GetMailRequest>) -> Result<Response<v1::GetMailResponse>, Status> {

@@ -1,0 +1,171 @@
+//! The end of `member add`: waits until the new node has caught up, and chooses the voters. A repeated command does the same.
+
+use super::{answers, leader};
+use crate::cmd::status::{self, Status};
+use crate::context;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use plantao_client::AdminNode;
+use plantao_message::text;
+use plantao_proto::admin::v1::{self, GetMembersResponse, NodeStanding, Standing};
+use plantao_text::say;
+use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+pub(super) const ASK_EVERY: Duration = Duration::from_millis(300);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+/// After the confirmation, the new server may be silent for this long.
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(120);
+/// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
+const KEY_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Returns the newest node of this name that was not removed.
+pub(super) fn member_named<'a>(members: &'a GetMembersResponse, name: &str) -> Option<&'a NodeStanding> {
+    members.nodes.iter().rfind(|node| node.standing() != Standing::Removed && node.name == name)
+}
+
+/// Finishes `member add` for a node that has joined earlier. A member that stays silent may have lost its disk, so it is no
+/// success.
+pub(super) async fn confirm_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
+    let (name, until) = (node.name.as_str(), Instant::now() + session.patience());
+    while !is_heard(node.node_id, session).await? {
+        if Instant::now() >= until {
+            let why = text!("install-member-is-silent", name, node = node.node_id).to_string();
+            return Err(Failure::Differs { why, remedy: text!("cli-node-name", name).to_string() });
+        }
+        sleep(ASK_EVERY).await;
+    }
+    // A learner that an operator or the leader has demoted stays one.
+    let (members, has_promoted) = settle(node.node_id, name, |learner| learner.decided_ms == 0, session).await?;
+    session.out.remark(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
+    session.report_change(report(node.node_id, &members), has_promoted)?;
+    wait_for_root_key(|unit| unit == name, session).await
+}
+
+async fn is_heard(id: u64, session: &Session) -> Result<bool, Failure> {
+    let (_, members) = leader(&session.admin()?.0).await?;
+    Ok(members.nodes.iter().any(|node| node.node_id == id && answers(&members, node)))
+}
+
+/// Waits until the node has caught up, then promotes `eligible` learners until the cluster has the right number of voters. Also
+/// returns whether it promoted any.
+pub(super) async fn settle(
+    id: u64,
+    name: &str,
+    eligible: fn(&NodeStanding) -> bool,
+    session: &Session,
+) -> Result<(GetMembersResponse, bool), Failure> {
+    let (leader, members) = caught_up(id, name, session).await?;
+    let lacking = voters_among(machines(&members).count()).saturating_sub(decided_voters(&members));
+    let is_ready =
+        |node: &&NodeStanding| node.standing() == Standing::Learner && answers(&members, node) && eligible(node);
+    let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
+    let changes: Vec<_> = machines(&members).filter(is_ready).take(lacking).map(promote).collect();
+    if changes.is_empty() {
+        return Ok((members, false));
+    }
+    let request = v1::ChangeMembersRequest { changes, reason: format!("member add {name}"), ..Default::default() };
+    super::change::send(&session.admin()?.0, leader, request).await?;
+    Ok((caught_up(id, name, session).await?.1, true))
+}
+
+/// Waits until the node has caught up. Copying may take hours, so the wait times out only if the node is silent.
+pub(super) async fn caught_up(
+    id: u64,
+    name: &str,
+    session: &Session,
+) -> Result<(AdminNode, GetMembersResponse), Failure> {
+    let (mut heard, mut told, lang) = (Instant::now(), Instant::now(), session.out.lang);
+    while heard.elapsed() < SILENCE_MAX {
+        sleep(ASK_EVERY).await;
+        context::follow_members(&session.global).await;
+        let Ok((leader, members)) = leader(&session.admin()?.0).await else { continue };
+        let node = machines(&members).find(|node| node.node_id == id && answers(&members, node));
+        let lag = node.and_then(|node| node.lag_entries);
+        let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
+        if node.is_some_and(super::view::is_up_to_date) && !is_busy {
+            context::follow_members(&session.global).await;
+            return Ok((leader, members));
+        }
+        heard = if node.is_some() { Instant::now() } else { heard };
+        if told.elapsed() >= PROGRESS_EVERY {
+            told = Instant::now();
+            let line = lag.map_or_else(
+                || say!(lang, "install-waiting-for-start", name),
+                |lag| say!(lang, "install-catching-up", name, entries = lag),
+            );
+            session.out.remark(&line);
+        }
+    }
+    Err(silent(id))
+}
+
+/// Says what the cluster has now, and which step comes next.
+pub(super) async fn advise(name: &str, members: &GetMembersResponse, session: &Session) -> Result<(), Failure> {
+    let (lang, all) = (session.out.lang, machines(members).count());
+    let voters = machines(members).filter(|node| node.voter).count();
+    session.out.remark(&say!(lang, "install-caught-up", name, machines = all, voters));
+    if voters < 3 {
+        session.out.remark(&say!(lang, "install-none-may-fail"));
+    }
+    let (units, (cluster, _)) = (machines(members).filter(|node| node.keyed).count(), session.admin()?);
+    let is_closed = async || cluster.leader().await.is_some_and(|(_, own)| own.door.is_some_and(|door| !door.open));
+    if units >= 2 && all > units && is_closed().await {
+        session.out.remark(&say!(lang, "gateway-suggestion"));
+    }
+    Ok(())
+}
+
+/// Describes a node for a program. A person has read the same in sentences.
+pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
+    let node = members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
+    let item = json!({"node_id": id, "name": node.name, "voter": node.voter, "answers": answers(members, &node)});
+    let table = Table::new(Vec::new(), Vec::new());
+    Report { kind: "new_member", head: Map::new(), items: Items::One("new_member", item), table }
+}
+
+/// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
+pub(super) async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+    let began = Instant::now();
+    loop {
+        let sealed = Status::merge(&status::ask(&session.admin()?.0).await).map(|status| status.sealed_units());
+        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| meant(name)));
+        if sealed.is_empty() {
+            return Ok(Exit::Done);
+        }
+        if began.elapsed() >= KEY_TIME_MAX {
+            session.out.line(&say!(session.out.lang, "member-still-sealed", names = sealed.join(", ")));
+            return Ok(Exit::GoalNotMet);
+        }
+        sleep(ASK_EVERY).await;
+    }
+}
+
+/// Whether the next node that joins gets a vote.
+pub(super) fn gets_vote(members: &GetMembersResponse) -> bool {
+    decided_voters(members) < voters_among(machines(members).count() + 1)
+}
+
+/// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
+const fn voters_among(machines: usize) -> usize {
+    match machines {
+        0..=2 => machines,
+        3 | 4 => 3,
+        _ => 5,
+    }
+}
+
+pub(super) fn machines(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding> {
+    members.nodes.iter().filter(|node| !matches!(node.standing(), Standing::Leaving | Standing::Removed))
+}
+
+fn decided_voters(members: &GetMembersResponse) -> usize {
+    machines(members).filter(|node| node.standing() == Standing::Voter).count()
+}
+
+pub(super) fn silent(node: u64) -> Failure {
+    Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
+}

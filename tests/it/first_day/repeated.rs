@@ -1,0 +1,98 @@
+//! A script runs the installation twice.
+
+use super::site::Site;
+use super::{OFFICE, program};
+use rustix::process::Signal;
+use serde_json::Value;
+
+/// Runs a command that starts a node, and returns its JSON document.
+pub(super) fn install(site: &mut Site, machine: &str, line: &str) -> Value {
+    let mut running = site.spawn(machine, &format!("{line} -o json >said.json"));
+    site.adopt(machine, &mut running);
+    running.succeed();
+    serde_json::from_str(&site.run(machine, "cat said.json")).unwrap()
+}
+
+/// Runs a command that starts nothing, and returns its JSON document.
+pub(super) fn document(site: &Site, machine: &str, line: &str) -> Value {
+    let text = site.run(machine, &format!("{line} -o json 2>said.txt || {{ cat said.txt; false; }}"));
+    let document = serde_json::from_str(&text).unwrap();
+    assert_eq!(plantao_tests::json_tables::Tables::read().faults(&document), Vec::<String>::new());
+    document
+}
+
+#[track_caller]
+pub(super) fn refused(site: &Site, machine: &str, line: &str, code: i32, said: &str) {
+    let (ended, text) = site.spawn(machine, &format!("export PLANTAO_LANG=en; {line}")).end();
+    assert!(ended == code && text.contains(said), "{line}: {ended}: {text}");
+}
+
+#[test]
+fn a_repeated_installation_changes_nothing_and_names_what_differs() {
+    let mut site = Site::new();
+    let setup = format!(
+        "plantaod setup --network clinica --name centro --host {} --authority /media/autoridade \
+         --recovery-file papel.txt --card-file ../codigo --set drills.monthly=false",
+        site.address("centro")
+    );
+    site.run("centro", &format!("{setup} & until [ -e data/identity ]; do sleep 0.01; done; kill -9 $!; wait"));
+    let first = install(&mut site, "centro", &setup);
+    let mut second = document(&site, "centro", &setup);
+    assert_eq!((&first["changed"], &first["node"], &second["changed"]), (&true.into(), &1.into(), &false.into()));
+    second["changed"] = true.into();
+    assert_eq!(first, second);
+    for (from, to, said) in [
+        ("--name centro", "--name lapa", "--name is “centro”, but the command asks for “lapa”"),
+        ("--network clinica", "--network outra", "--network is “clinica”"),
+        ("monthly=false", "monthly=true", "drills.monthly is “false”"),
+        ("--card-file ../codigo", "--no-lock", "the server has the lock"),
+        ("--authority", "--host centro.example --authority", "lacks --host centro.example"),
+    ] {
+        refused(&site, "centro", &setup.replace(from, to), 1, said);
+    }
+
+    the_commands_of_the_cli_are_repeated(&site);
+
+    // The CA drive shows that the cluster exists, also on a server that has lost everything.
+    refused(&site, "limpo", &setup, 1, "plantao member replace centro");
+    assert_eq!(site.run("limpo", "find . -type f"), "");
+    site.stop("centro", Signal::KILL);
+    refused(&site, "centro", &setup, 1, "the node does not run");
+    refused(&site, "centro", &format!("rm -r data; {setup}"), 1, "plantao member replace centro");
+}
+
+fn the_commands_of_the_cli_are_repeated(site: &Site) {
+    let changed = |line: &str| {
+        let printed = document(site, OFFICE, &format!("plantao {line}"));
+        printed.get("write").unwrap_or(&printed)["changed"].as_bool().unwrap()
+    };
+    let (room, person) =
+        ("room add sala-1 --unit centro --name Sala", "person invite renata --name Renata --role manager");
+    let (issue, mail) = ("pki issue --name agenda --role integration --out .", "notice set --contact TI");
+    let context = "context setup 10.0.0.1 --dir /media/autoridade";
+    let units = ["unit add centro --name Centro", "unit add lapa --name Lapa"];
+    let others = ["practitioner add ana --unit centro --name Ana", "pki report-key r.key", "runbook --out roteiros"];
+    for line in [context].into_iter().chain(units).chain([room, person, issue, mail]).chain(others) {
+        assert!(changed(line), "{line}");
+        let issued = site.run(OFFICE, "cat /media/autoridade/authority.json");
+        assert!(!changed(line), "{line}");
+        assert_eq!(site.run(OFFICE, "cat /media/autoridade/authority.json"), issued, "{line}");
+    }
+    assert!(changed("notice set --contact Ana") && !changed("member add centro"));
+    for (line, said) in [
+        (room.replace("Sala", "Laser"), "--name is “Sala”, but the command asks for “Laser”"),
+        (room.replace("centro", "lapa"), "--unit is “centro”"),
+        ("unit add lapa --name Sé".to_owned(), "--name is “Lapa”"),
+        ("practitioner add ana --unit centro --name Bia".to_owned(), "--name is “Ana”"),
+        (person.replace("manager", "dpo"), "--role is “manager”"),
+        (issue.replace("integration", "reception"), "--role, --unit is"),
+        ("member add centro --off-site".to_owned(), "the node is a unit"),
+    ] {
+        refused(site, OFFICE, &format!("plantao {line}"), 11, said);
+    }
+
+    // A revoked certificate is not "as asked".
+    program(site, "perdido", "--role reception");
+    site.run(OFFICE, "plantao pki revoke perdido --yes");
+    refused(site, OFFICE, "plantao pki issue --name perdido --role reception --out .", 1, "perdido.key");
+}
