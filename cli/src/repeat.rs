@@ -22,6 +22,11 @@ impl Differences {
         self.0.push(difference.to_string());
     }
 
+    /// Fails if there is a difference, and blames the value of the flag `field`.
+    pub(crate) fn refuse_value(self, field: &'static str) -> Result<(), Failure> {
+        if self.0.is_empty() { Ok(()) } else { Err(Failure::BadValue { field, why: self.0.join("; ") }) }
+    }
+
     /// Fails if there is a difference. `remedy` says how to change the object.
     pub(crate) fn refuse(self, remedy: impl Display) -> Result<(), Failure> {
         if self.0.is_empty() {

@@ -22,7 +22,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 /// Where a node or a copy is.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(crate) struct CountryArgs {
     #[arg(long, value_name = "COUNTRY", help = "help-residence-country")]
     country: Option<Country>,
@@ -44,6 +44,11 @@ impl CountryArgs {
 
     pub(crate) const fn named(&self) -> Option<&Country> {
         self.country.as_ref()
+    }
+
+    /// Takes `country` as the value of `--country`, unless that flag was given.
+    pub(crate) fn or(self, country: Option<Country>) -> Self {
+        Self { country: self.country.or(country), ..self }
     }
 
     /// Determines the country of `place`, and ensures that it has a legal basis. `None` leaves the place unconfirmed.

@@ -23,7 +23,7 @@ help-server-exits-init";
 
 pub const JOIN: &str = "help-examples-heading
   plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
-  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --no-lock
+  plantaod join --request jardins.request --name jardins --ca ca.crt --card-file /dev/shm/codigo
 help-server-exits-join";
 
 pub const RELAY: &str = "help-examples-heading

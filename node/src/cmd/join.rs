@@ -1,9 +1,9 @@
-//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation, `install` does the steps around it.
+//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, `install` does the steps around it.
 
 use super::ConfigArguments;
 use super::console::Console;
 use super::inspect::Output;
-use super::install::{self, Change, MachineArguments};
+use super::install::{self, Change, MachineArguments, RequestArguments};
 use super::unseal::read_phrase;
 use anyhow::{Context, bail, ensure};
 use plantao_client::identity::Identity;
@@ -30,17 +30,22 @@ use std::time::Duration;
 
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Joins a network with an invitation, or by hand with a one-use token.
+/// Joins a cluster with an invitation, with two files, or by hand with a one-use token.
 #[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("way")))]
 pub struct Join {
-    #[arg(required_unless_present_any = ["peer", "token_file"], help = "help-server-join-invitation")]
-    #[arg(conflicts_with_all = ["peer", "token_file", "certificate", "call_later"])]
+    #[arg(group = "way", required_unless_present_any = ["peer", "token_file", "request", "answer"], help = "help-server-join-invitation")]
+    #[arg(conflicts_with_all = ["token_file", "certificate", "call_later"])]
     invitation: Option<String>,
+    #[command(flatten)]
+    requesting: RequestArguments,
+    #[arg(long, value_name = "FILE", group = "way", help = "help-server-join-answer")]
+    answer: Option<PathBuf>,
     #[command(flatten)]
     machine: MachineArguments,
     #[command(flatten)]
     config: ConfigArguments,
-    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with_all = ["lock", "card_file"], help = "help-server-join-peer")]
+    #[arg(long, value_name = "HOST:PORT", group = "way", requires = "token_file", conflicts_with_all = ["lock", "card_file", "country"], help = "help-server-join-peer")]
     peer: Option<String>,
     #[arg(long, value_name = "FILE", requires = "peer", help = "help-server-join-token-file")]
     token_file: Option<PathBuf>,
@@ -63,9 +68,14 @@ pub struct Join {
 pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let console = console.with_output(arguments.output);
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
-        let invitation = arguments.invitation.as_deref().unwrap_or_default().parse()?;
-        let machine = arguments.machine.inspect(&arguments.config, console)?;
-        return install::join(&invitation, machine, arguments.recovery_file.as_deref(), console).await;
+        let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
+        let (machine, paper) =
+            (arguments.machine.inspect(&arguments.config, console)?, arguments.recovery_file.as_deref());
+        return match (invitation, &arguments.answer) {
+            (Some(invitation), _) => install::join(&invitation, machine, paper, console).await,
+            (None, Some(answer)) => install::answer(answer, machine, paper).await,
+            (None, None) => install::request(&arguments.requesting, machine).await,
+        };
     };
     let config = arguments.config.load()?;
     if !config.doubts.is_empty() {

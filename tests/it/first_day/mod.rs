@@ -1,6 +1,7 @@
 //! A cluster that was installed as the manual says, and what happens to it afterwards.
 
 mod bad_days;
+mod by_files;
 mod changes;
 mod cut_off;
 mod door;

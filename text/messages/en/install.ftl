@@ -50,7 +50,17 @@ install-maybe-behind-nat = { $name } will connect to { $address }, which is an a
 install-show-code = Code { $code }. Waiting for the operator to confirm…
 install-applicant = { $name } answered from { $address } with the code { $code }.
 install-ask-code = Does the new server show the same code? [y/N]
-install-script-sends-code = Without a terminal, neither “y” nor --yes confirms: write the code that the new server shows to standard input.
+install-script-sends-code = Without a terminal, neither “y” nor --yes confirms: write the code that the new server shows to standard input, or join with --request.
+install-requested =
+    The request of { $name } is in { $file }, with the code { $code }. Do not restart this server until it has joined.
+    Where the CA drive is, run: plantao member add { $name }{ $flags } --request FILE --answer FILE
+install-request-is-from = The request is from { $name } at { $address }, with the code { $code }.
+install-answered =
+    { $name } is node { $node }. Take { $file } to that server, and run this there by { $until }: plantaod join --answer FILE
+    Then wait for the node, and let the cluster choose its voters: plantao member add { $name }{ $flags }
+install-name-is-taken = another server, or this one before it was wiped, has joined as { $name } (node { $node })
+install-not-a-join-file = { $file } has no whole block “{ $label }”: check that it is the right file, and copy it again
+install-not-overwritten = { $file } exists and holds something else: name a new file
 install-joined = { $name } has joined the cluster { $network }.
 install-waiting-for-start = Waiting for { $name } to start…
 install-catching-up = { $name } is copying data: { $entries } entries left.

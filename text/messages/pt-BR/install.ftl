@@ -50,7 +50,17 @@ install-maybe-behind-nat = { $name } vai se conectar a { $address }, que é um e
 install-show-code = Código { $code }. Aguardando a confirmação do operador…
 install-applicant = { $name } respondeu de { $address } com o código { $code }.
 install-ask-code = O novo servidor mostra o mesmo código? [s/N]
-install-script-sends-code = Sem terminal, nem “s” nem --yes confirmam: envie pela entrada padrão o código que o novo servidor mostra.
+install-script-sends-code = Sem terminal, nem “s” nem --yes confirmam: escreva na entrada padrão o código que o novo servidor mostra, ou use --request.
+install-requested =
+    O pedido de { $name } está em { $file }, com o código { $code }. Não reinicie este servidor antes de ele entrar.
+    Onde está o pendrive da AC, execute: plantao member add { $name }{ $flags } --request ARQUIVO --answer ARQUIVO
+install-request-is-from = O pedido é de { $name }, em { $address }, com o código { $code }.
+install-answered =
+    { $name } é o nó { $node }. Leve { $file } até esse servidor e execute lá, até { $until }: plantaod join --answer ARQUIVO
+    Depois aguarde o nó, e deixe o cluster escolher os votantes: plantao member add { $name }{ $flags }
+install-name-is-taken = outro servidor, ou este antes de ser apagado, já entrou como { $name } (nó { $node })
+install-not-a-join-file = { $file } não tem um bloco “{ $label }” inteiro: confira se é o arquivo certo, e copie-o de novo
+install-not-overwritten = { $file } já existe e contém outra coisa: informe um arquivo novo
 install-joined = { $name } entrou no cluster { $network }.
 install-waiting-for-start = Aguardando { $name } iniciar…
 install-catching-up = { $name } está copiando os dados: faltam { $entries } alterações.

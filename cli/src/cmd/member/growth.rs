@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 pub(super) const ASK_EVERY: Duration = Duration::from_millis(300);
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// After the confirmation, the new server may be silent for this long.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(120);
+const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
 const KEY_TIME_MAX: Duration = Duration::from_secs(30);
 
@@ -166,6 +166,6 @@ fn decided_voters(members: &GetMembersResponse) -> usize {
     machines(members).filter(|node| node.standing() == Standing::Voter).count()
 }
 
-pub(super) fn silent(node: u64) -> Failure {
+fn silent(node: u64) -> Failure {
     Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
 }

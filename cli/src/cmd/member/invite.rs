@@ -1,31 +1,29 @@
 //! The operator's side of an invitation, from the printed line until the new node has caught up.
 //!
 //! ```text
-//! invitation ─► a machine applies ─► operator compares the code ─► token ─► number ─► certificate ─► caught up ─► votes
+//! invitation ─► a machine applies ─► operator compares the code ─► admission ─► caught up ─► votes
 //! ```
 
-use super::growth::{self, ASK_EVERY, SILENCE_MAX, gets_vote, machines, silent};
+use super::admission::{Admission, OUTAGE_MAX, Place};
+use super::growth::{self, ASK_EVERY, machines};
 use super::join::plain;
 use super::leader;
-use crate::authority::admit;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use crate::{input, residence, when};
+use crate::{input, when};
 use clap::Args;
 use plantao_client::config::Ports;
 use plantao_client::country::Country;
-use plantao_client::identity::{Identity, Slug};
-use plantao_client::pki::{Authority, Invitation, Request, SubjectName, Terms, confirmation_code};
+use plantao_client::pki::{Invitation, SubjectName, confirmation_code};
 use plantao_client::{AdminNode, Cluster};
-use plantao_message::Phrase;
-use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding};
-use plantao_proto::public::v1::declare_country_request::Place as Declared;
+use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse};
 use plantao_text::say;
+use prost::Message as _;
 use serde_json::{Map, Value, json};
 use std::net::Ipv4Addr;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -45,180 +43,122 @@ impl CallArgs {
     }
 }
 
-/// Whether the server joins as an additional node or as a replacement.
-pub(super) enum Place {
-    New { keyed: bool, country: Option<Country> },
-    Of { old: Box<NodeStanding>, country: Option<Country>, reason: String, verdicts: Map<String, Value> },
-}
-
 struct InvitationFlow<'a> {
-    session: &'a Session,
-    cluster: Cluster,
-    leader: AdminNode,
+    admission: &'a Admission<'a>,
     /// The node that passes the messages.
     host: AdminNode,
-    authority: &'a Authority,
-    name: Slug,
-    place: Place,
     /// The request that [`Self::keep_open`] sends, and the latest response to it.
     request: watch::Sender<InviteRequest>,
     answer: watch::Sender<InviteResponse>,
 }
 
-pub(super) async fn run(
-    name: Slug,
-    place: Place,
-    call: &CallArgs,
-    authority: &Authority,
-    hours: u64,
-    session: &Session,
-) -> Result<Exit, Failure> {
+pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Duration) -> Result<Exit, Failure> {
+    let Admission { session, name, place, country, .. } = admission;
     let ((cluster, _), lang) = (session.admin()?, session.out.lang);
     let (leader, members) = leader(&cluster).await?;
     let (host, host_id) = match call.address() {
         Some(_) => (leader.clone(), members.node_id),
         None => most_reachable_node(&cluster, &leader).await?,
     };
-    let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
-    if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
-        return Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() });
-    }
+    admission.check_authority(&host).await?;
     let address = machines(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
     let mut invitation = Invitation::new(name.clone(), address)?;
     invitation.is_called = call.address().is_some();
-    let (keyed, site, country, head) = match &place {
-        Place::New { keyed, country } => (*keyed, String::new(), country.clone(), Map::new()),
-        Place::Of { old, country, verdicts, .. } => (old.keyed, old.site.clone(), country.clone(), verdicts.clone()),
+    let (site, head) = match place {
+        Place::New { .. } => (String::new(), Map::new()),
+        Place::Of { old, verdicts, .. } => (old.site.clone(), verdicts.clone()),
     };
-    let key = invitation.key()?.as_bytes().to_vec().into();
+    let (key, keyed) = (invitation.key()?.as_bytes().to_vec().into(), admission.is_keyed());
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };
     let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
-    let lifetime = Duration::from_secs(hours * 3_600);
     show(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.is_called && machines(&members).count() == 1 && is_local(&invitation.address) {
         session.out.remark(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
     }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
-    let inviting = InvitationFlow { session, cluster, leader, host, authority, name, place, request, answer };
-    let node = tokio::select! {
-        node = inviting.welcome(lifetime) => node?,
-        failure = inviting.keep_open() => return Err(failure),
+    let inviting = InvitationFlow { admission, host, request, answer };
+    let joining = async {
+        let node = inviting.welcome(lifetime).await?;
+        Ok::<_, Failure>(match place {
+            Place::New { .. } => growth::settle(node, name.as_str(), |_| true, session).await?.0,
+            Place::Of { .. } => growth::caught_up(node, name.as_str(), session).await?.1,
+        })
     };
-    let named_there = inviting.answer.borrow().applicant.as_ref().and_then(|applicant| applicant.country.parse().ok());
-    if let Some(country) = named_there.or(country) {
-        residence::confirm(Declared::NodeId(node), &country, session).await;
-    }
-    let members = match inviting.place {
-        Place::New { .. } => growth::settle(node, inviting.name.as_str(), |_| true, session).await?.0,
-        Place::Of { .. } => growth::caught_up(node, inviting.name.as_str(), session).await?.1,
+    let members = tokio::select! {
+        members = joining => members?,
+        Err(failure) = inviting.keep_open() => return Err(failure),
     };
-    growth::advise(inviting.name.as_str(), &members, session).await?;
+    growth::advise(name.as_str(), &members, session).await?;
     Ok(Exit::Done)
 }
 
 impl InvitationFlow<'_> {
-    async fn keep_open(&self) -> Failure {
-        let mut heard = Instant::now();
-        loop {
+    /// Polls the host until the new server has its answer. Once the answer is sent, only the new node shows whether it arrived,
+    /// because the host may fail just after it has passed it on.
+    async fn keep_open(&self) -> Result<(), Failure> {
+        let (mut heard, patience) = (Instant::now(), self.admission.session.patience().max(OUTAGE_MAX));
+        while !self.answer.borrow().delivered {
             sleep(ASK_EVERY).await;
             let request = self.request.borrow().clone();
+            let is_answered = !request.certificate_pem.is_empty();
             match self.host.invite(request).await {
                 Ok(answer) => {
                     self.answer.send_replace(answer);
                     heard = Instant::now();
                 }
-                Err(error) if heard.elapsed().as_secs() >= self.session.global.timeout => return error.into(),
+                Err(error) if !is_answered && heard.elapsed() >= patience => return Err(error.into()),
                 Err(_) => {}
             }
         }
+        Ok(())
     }
 
-    async fn wait_for(&self, condition: impl FnMut(&InviteResponse) -> bool) -> InviteResponse {
-        self.answer.subscribe().wait_for(condition).await.map(|answer| answer.clone()).unwrap_or_default()
-    }
-
-    /// Returns the new node's id once its server has its certificate.
+    /// Admits the server that the operator confirms, sends it the answer, and returns its node id.
     async fn welcome(&self, lifetime: Duration) -> Result<u64, Failure> {
-        let applicant = timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationOver)??;
-        let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
-        let (token, key) = (self.token().await?, self.request.borrow().key.clone());
-        let accept = v1::AcceptApplicantRequest { key, applicant: Some(applicant.clone()), token };
-        let id = self.host.accept_applicant(accept).await.map_err(Failure::of_order)?.node_id;
-
-        let wanted = Request { identity: self.identity(id), names, terms: Terms::leased() };
-        let signed = self.authority.answer(&applicant.request_pem, &wanted, SystemTime::now())?;
-        admit(&self.cluster, &signed.record).await?;
-        let mut page_pem = String::new();
-        if self.request.borrow().keyed {
-            let page = self.authority.answer(
-                &applicant.page_request_pem,
-                &Request::of_page(self.authority.cluster(), id),
-                SystemTime::now(),
-            )?;
-            admit(&self.cluster, &page.record).await?;
-            page_pem = page.certificate_pem;
-        }
+        let confirmed = timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationOver)??;
+        let (applicant, key) = (confirmed.applicant.clone().unwrap_or_default(), self.request.borrow().key.clone());
+        let accept = v1::AcceptApplicantRequest {
+            key,
+            applicant: confirmed.applicant,
+            node: confirmed.node,
+            ..Default::default()
+        };
+        let (id, mut answer) = self.admission.assign_id(accept, Some(&self.host)).await?;
+        self.admission.sign(&applicant, id, &mut answer)?;
+        self.admission.record(&applicant, id, &answer).await?;
         self.request.send_modify(|request| {
-            request.page_certificate_pem = page_pem;
-            (request.certificate_pem, request.roots_pem) =
-                (signed.certificate_pem, self.authority.roots_pem().to_owned());
+            request.answer = answer.encode_to_vec().into();
+            (request.certificate_pem, request.page_certificate_pem) =
+                (answer.certificate_pem, answer.page_certificate_pem);
+            self.admission.authority.roots_pem().clone_into(&mut request.roots_pem);
         });
-        timeout(SILENCE_MAX, self.wait_for(|answer| answer.delivered)).await.map_err(|_| silent(id))?;
         Ok(id)
     }
 
     /// Confirms the applicant. A person answers yes or no; a script writes the code that it read on the new server.
-    async fn confirmed_applicant(&self) -> Result<Applicant, Failure> {
-        let applicant = self.wait_for(|answer| answer.applicant.is_some()).await.applicant.unwrap_or_default();
-        let (code, lang) = (
-            confirmation_code(
-                [&applicant.request_pem, &applicant.page_request_pem],
-                &applicant.peer_address,
-                &applicant.hosts,
-            ),
-            self.session.out.lang,
-        );
-        self.session.out.line(&say!(
-            lang,
-            "install-applicant",
-            name = self.name,
-            address = applicant.peer_address,
-            code
-        ));
+    async fn confirmed_applicant(&self) -> Result<InviteResponse, Failure> {
+        let Admission { session, name, .. } = self.admission;
+        let mut answers = self.answer.subscribe();
+        let seen = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
+        let (seen, lang) = (seen.unwrap_or_default(), session.out.lang);
+        let Applicant { peer_address, hosts, request_pem, page_request_pem, .. } =
+            seen.applicant.clone().unwrap_or_default();
+        let code = confirmation_code([&request_pem, &page_request_pem], &peer_address, &hosts);
+        session.out.line(&say!(lang, "install-applicant", name, address = peer_address, code));
         let typed = tokio::task::spawn_blocking(move || input::line(&say!(lang, "install-ask-code")))
             .await
             .map_err(|_| Failure::Interrupted)??;
         if typed == code || (input::interactive() && input::is_yes(&typed)) {
-            return Ok(applicant);
+            return Ok(seen);
         }
         if !input::interactive() {
-            self.session.advise(&say!(lang, "install-script-sends-code"));
+            session.advise(&say!(lang, "install-script-sends-code"));
         }
         Err(Failure::Declined)
-    }
-
-    async fn token(&self) -> Result<String, Failure> {
-        let made = match &self.place {
-            Place::New { keyed, .. } => {
-                let voter = gets_vote(&self.leader.get_members().await?);
-                let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
-                self.leader.create_join_token(request).await.map(|made| made.token)
-            }
-            Place::Of { old, reason, .. } => {
-                let request =
-                    v1::PlanReplacementRequest { node_id: old.node_id, reason: reason.clone(), lifetime_ms: 0 };
-                self.leader.plan_replacement(request).await.map(|made| made.token)
-            }
-        };
-        made.map_err(Failure::of_order)
-    }
-
-    fn identity(&self, id: u64) -> Identity {
-        Identity::Node { cluster: self.authority.cluster().clone(), id }
     }
 }
 

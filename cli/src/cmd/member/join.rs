@@ -1,9 +1,11 @@
 //! Adds nodes, as additional members or as replacements. Each node needs a token, which is shown once and only on standard
 //! output, and a command that somebody runs on the new server.
 
+use super::admission::{Admission, Place};
 use super::growth::{self, wait_for_root_key};
-use super::invite::{self, CallArgs, Place};
+use super::invite::{self, CallArgs};
 use super::removal::{self, HasteArgs, RemoveArgs};
+use super::request::{self, FileArgs};
 use super::{answers, change, find, find_to_remove, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
@@ -25,6 +27,7 @@ use plantao_proto::admin::v1::{
 };
 use plantao_text::say;
 use serde_json::{Map, json};
+use std::time::Duration;
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -38,6 +41,8 @@ pub(crate) struct AddArgs {
     authority: AuthorityArgs,
     #[command(flatten)]
     call: CallArgs,
+    #[command(flatten)]
+    files: FileArgs,
     #[command(flatten)]
     country: CountryArgs,
     #[arg(long, help = "help-token-create-off-site")]
@@ -93,14 +98,22 @@ pub(crate) struct ReinitArgs {
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name.clone() {
         let (_, members) = leader(&session.admin()?.0).await?;
+        let files = args.files.read()?;
         if let Some(node) = growth::member_named(&members, name.as_str()) {
             compare(node, &args)?;
-            return growth::confirm_member(node, session).await;
+            if files.is_none() {
+                return growth::confirm_member(node, session).await;
+            }
         }
-        let country = args.country.choose(name.as_str(), question(session), session).await?;
-        let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
-        invite::run(name.clone(), place, &args.call, &authority, args.hours, session).await?;
-        return wait_for_root_key(|unit| unit == name.as_str(), session).await;
+        let named_there = files.as_ref().and_then(|files| files.applicant.country.parse().ok());
+        let country = args.country.clone().or(named_there).choose(name.as_str(), question(session), session).await?;
+        let (place, authority) = (Place::New { keyed: !args.off_site }, &args.authority.open(session)?);
+        let admission = Admission { session, authority, name, place, country };
+        if let Some(files) = files {
+            return request::run(&admission, files, Duration::from_hours(args.hours)).await;
+        }
+        invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await?;
+        return wait_for_root_key(|unit| unit == admission.name.as_str(), session).await;
     }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
@@ -205,9 +218,9 @@ async fn by_invitation(
     let authority = args.authority.open(session)?;
     let locks = block(session, old).await?;
     let replaced = async {
-        let place =
-            Place::Of { old: Box::new(old.clone()), country, reason: args.reason.clone(), verdicts: locks.head() };
-        locks.settle(session, invite::run(name, place, &args.call, &authority, args.hours, session).await).await?;
+        let place = Place::Of { old: Box::new(old.clone()), reason: args.reason.clone(), verdicts: locks.head() };
+        let admission = Admission { session, authority: &authority, name, place, country };
+        locks.settle(session, invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await).await?;
         if let Some(context) = &exchanged {
             let name = access::computer_name(&authority, access::directory(context))?;
             access::renew(session, &authority, context, &name).await?;

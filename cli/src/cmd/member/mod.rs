@@ -3,14 +3,17 @@
 //!
 //! ```text
 //! promote, demote, remove, replace ─► asked as a trial ─► plan, question ─► decided ─► steps, until they are done
+//! add NAME, replace --invite ─► an invitation or a request file ─► admission ─► plantaod join
 //! add, reinit, replace without --with ─► token ─► plantaod join
 //! ```
 
+mod admission;
 mod change;
 mod growth;
 mod invite;
 mod join;
 mod removal;
+mod request;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;

@@ -21,6 +21,7 @@ mod error;
 mod follow;
 mod index;
 mod invitation;
+mod join_file;
 mod operator;
 mod request;
 mod revocation;
@@ -35,6 +36,7 @@ pub use error::Error;
 pub use follow::{FollowError, RootFollower};
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code, locked_tls};
+pub use join_file::{JoinFile, applicant_of};
 pub use operator::{AccessError, OperatorAccess};
 pub use request::{Answered, KeyRequest, certifies, names_in};
 pub use revocation::{

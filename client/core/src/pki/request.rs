@@ -146,19 +146,7 @@ impl Authority {
 
     /// Issues a certificate for the key in a certificate request. Only `wanted` decides the certificate's content.
     pub fn answer(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<Answered, Error> {
-        if request_pem.len() > REQUEST_BYTES_MAX {
-            return Err(Error::Request);
-        }
-        let mut asked = CertificateSigningRequestParams::from_pem(request_pem).map_err(|_| Error::Request)?;
-        let identity = wanted.identity.to_string();
-        if asked
-            .params
-            .subject_alt_names
-            .iter()
-            .any(|name| matches!(name, SanType::URI(uri) if uri.as_str() != identity))
-        {
-            return Err(Error::Request);
-        }
+        let mut asked = parse(request_pem, wanted)?;
         let leaf = self.plan(wanted, now)?;
         let number = serial()?;
         asked.params = params_of(&leaf, &wanted.terms.marks, &number)?;
@@ -166,6 +154,11 @@ impl Authority {
         let record = self.record(wanted, &leaf, hexadecimal(&number), Fingerprint::of(certificate.der()));
         self.note(&record, now)?;
         Ok(Answered { record, certificate_pem: certificate.pem() })
+    }
+
+    /// Fails if [`Self::answer`] would refuse, and issues nothing.
+    pub fn check_request(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<(), Error> {
+        parse(request_pem, wanted).and_then(|_| self.plan(wanted, now)).map(drop)
     }
 
     /// As [`Self::prepare`], for a key that stays with its owner.
@@ -184,4 +177,17 @@ impl Authority {
         let issued = Issued { record, certificate, key: PathBuf::new(), roots };
         Ok(Unwritten { issued, roots_pem: self.roots_pem.clone(), key_pem: None, certificate_pem })
     }
+}
+
+/// Reads a certificate request, and refuses one that names another identity than `wanted`.
+fn parse(request_pem: &str, wanted: &Request) -> Result<CertificateSigningRequestParams, Error> {
+    if request_pem.len() > REQUEST_BYTES_MAX {
+        return Err(Error::Request);
+    }
+    let asked = CertificateSigningRequestParams::from_pem(request_pem).map_err(|_| Error::Request)?;
+    let identity = wanted.identity.to_string();
+    if asked.params.subject_alt_names.iter().any(|name| matches!(name, SanType::URI(uri) if uri.as_str() != identity)) {
+        return Err(Error::Request);
+    }
+    Ok(asked)
 }

@@ -143,11 +143,12 @@ pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn welcome(
     us: &NodeIdentity,
-    number: NodeId,
+    number: u64,
     nodes: &[(NodeId, NodeRow)],
     seen: &Seen,
     recovery_slot: Option<Sealed>,
 ) -> Result<v1::JoinResponse, Status> {
+    let number = NodeId(number);
     let row = nodes.iter().find(|(id, _)| *id == number).map(|(_, row)| row);
     let row = row.ok_or_else(|| Status::unavailable("this node has not applied the join yet"))?;
     let others = nodes.iter().filter(|(id, _)| *id != number);

@@ -3,14 +3,16 @@
 //! ```text
 //! CLI: Invite(key) ─►│◄─ server: Apply(request for a certificate)          both show a code; the operator compares
 //! CLI: AcceptApplicant(token) ─► the server has a node id
-//! CLI: Invite(key, certificate) ─►│─► server: node id, certificate, roots
+//! CLI: Invite(key, answer) ─►│─► server: node id, certificate, roots
 //! ```
 //! The first server that applies keeps the invitation. Nothing is stored, and nothing changes before the operator accepts.
+//! Both sides repeat their whole message in every poll, so they fill the mailbox again after a restart of this node.
 //!
 //! A new server cannot call a node behind NAT. The operator then gives the server's address, and this node calls the server. The
 //! server is still the TLS client on that connection, so all checks stay the same.
 
 use plantao_client_core::identity::Identity;
+use plantao_client_core::pki::applicant_of;
 use plantao_client_core::transport::{Fingerprint, Network};
 use plantao_message::Phrase;
 use plantao_node_base::config::address;
@@ -52,11 +54,7 @@ struct Open {
 
 impl Open {
     fn applicant(&self) -> Option<Applicant> {
-        let ApplyRequest { node, hosts, request_pem, page_request_pem, has_named_country } =
-            self.application.clone()?;
-        let JoinRequest { peer_address, country, .. } = node?;
-        let country = if has_named_country { country } else { String::new() };
-        Some(Applicant { peer_address, hosts, request_pem, page_request_pem, country })
+        applicant_of(self.application.as_ref()?)
     }
 }
 
@@ -94,7 +92,9 @@ impl Invitations {
             self.call(open.invite.call_address.clone());
         }
         let node_fingerprint = self.tls.client().credentials().leaf().fingerprint.as_bytes().to_vec().into();
-        let answer = InviteResponse { node_fingerprint, applicant: open.applicant(), delivered: open.delivered };
+        let node = open.application.as_ref().and_then(|application| application.node.as_ref());
+        let node = node.map(Message::encode_to_vec).unwrap_or_default().into();
+        let answer = InviteResponse { node_fingerprint, applicant: open.applicant(), delivered: open.delivered, node };
         all.insert(key.as_bytes().to_vec(), open);
         Ok(answer)
     }
@@ -125,7 +125,8 @@ impl Invitations {
             return Err(worded_status(tonic::Code::PermissionDenied, Phrase("service-invitation-used-already")));
         }
         if !open.invite.certificate_pem.is_empty() {
-            answer.joined.clone_from(&open.joined);
+            let passed = ApplyResponse::decode(open.invite.answer.clone()).unwrap_or_default();
+            answer.joined = passed.joined.or_else(|| open.joined.clone());
             answer.certificate_pem.clone_from(&open.invite.certificate_pem);
             answer.page_certificate_pem.clone_from(&open.invite.page_certificate_pem);
             answer.roots_pem.clone_from(&open.invite.roots_pem);

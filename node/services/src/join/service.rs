@@ -14,6 +14,7 @@ use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
 use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
+use prost::Message as _;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
@@ -74,13 +75,17 @@ impl JoinServer {
         let command = convert::redeem(&message)?;
         self.check_name(&message).await?;
         let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
-        let number = convert::number(&written)?;
+        let number = convert::number(&written)?.0;
+        tracing::info!(node = number, "a node joins");
+        self.welcome(number).await
+    }
+
+    /// Describes the cluster to the node that has got this id.
+    async fn welcome(&self, number: u64) -> Result<v1::JoinResponse, Status> {
         self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
         let nodes = self.requests.nodes().map_err(|e| status(&e))?;
         let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
-        let answer = convert::welcome(&self.node, number, &nodes, &self.requests.consensus().status(), slot)?;
-        tracing::info!(node = number.0, "a node joins");
-        Ok(answer)
+        convert::welcome(&self.node, number, &nodes, &self.requests.consensus().status(), slot)
     }
 
     /// Whether no member can hand over the root key, as after the loss of all units that had it.
@@ -209,10 +214,21 @@ impl rpc::admin::InvitationService for JoinServer {
         request: Request<admin::AcceptApplicantRequest>,
     ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
-        let admin::AcceptApplicantRequest { key, applicant, token } = request.into_inner();
-        let joined = self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed(&key, applicant)? }).await?;
-        let node_id = joined.node_id;
-        self.invitations.note_joined(&key, joined)?;
-        Ok(Response::new(admin::AcceptApplicantResponse { node_id }))
+        let admin::AcceptApplicantRequest { key, applicant, token, node, node_id } = request.into_inner();
+        let joined = if node_id != 0 {
+            self.welcome(node_id).await?
+        } else if node.is_empty() {
+            let joined = self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed(&key, applicant)? }).await?;
+            self.invitations.note_joined(&key, joined.clone())?;
+            joined
+        } else {
+            let node =
+                v1::JoinRequest::decode(node).map_err(|_| Status::invalid_argument("node: not as it was sent"))?;
+            self.redeem(v1::JoinRequest { token, ..node }).await?
+        };
+        let (node_id, needs_paper) = (joined.node_id, joined.keyed && self.lacks_root_key());
+        let now_ms = self.requests.clock().now().millis();
+        let answer = v1::ApplyResponse { joined: Some(joined), needs_paper, now_ms, ..Default::default() };
+        Ok(Response::new(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() }))
     }
 }

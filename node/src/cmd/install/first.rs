@@ -13,7 +13,7 @@ use anyhow::{Context as _, bail, ensure};
 use plantao_client::config::{Contexts, Ports};
 use plantao_client::country::{Basis, Country};
 use plantao_client::identity::{Identity, Slug};
-use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
+use plantao_client::pki::{Authority, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_message::{Phrase, text};
@@ -148,7 +148,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             console.say(text!("keys-write-on-paper", name = say!(lang, "keys-paper-name", number = 1, date)));
         }
     }
-    machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
+    machine.commit(&config, &Unfinished::Setup { authority: medium })?;
     runtime.block_on(start(&machine, &config, &authority, &contexts, residence, console)).context(NOT_FINISHED)
 }
 
@@ -227,14 +227,13 @@ fn certify(
     machine.written.add(CA_FILES.map(|file| medium.join(file)))?;
     let authority = Authority::create_with(network, medium, Some(Passphrase::new(&phrase.to_text())), now);
     machine.written.add(files().into_iter().filter(|file| !before.contains(file)))?;
-    let (authority, key) = (authority?, KeyRequest::new(None)?);
+    let (authority, [key, page_key]) = (authority?, machine.make_keys(config)?);
     let identity = Identity::Node { cluster: network.clone(), id: 1 };
     let wanted = Request { identity, names: machine.hosts.clone(), terms: Terms::leased() };
     let signed = authority.answer(key.request_pem(), &wanted, now)?;
-    machine.write_certificate(config, &key, &signed.certificate_pem, authority.roots_pem())?;
-    let key = KeyRequest::new(None)?;
-    let page = authority.answer(key.request_pem(), &Request::of_page(network, 1), now)?;
-    machine.write_page(config, &key, &page.certificate_pem, authority.roots_pem())?;
+    let page = authority.answer(page_key.request_pem(), &Request::of_page(network, 1), now)?;
+    machine.write_roots(config, authority.roots_pem())?;
+    machine.write_certificates(config, &signed.certificate_pem, &page.certificate_pem)?;
     Ok(authority)
 }
 

@@ -31,10 +31,8 @@ pub(super) struct Wanted<'a> {
 impl Machine<'_> {
     /// Succeeds if this server runs the node that the command asks for. Writes nothing.
     pub(super) fn confirm_installed(&self, wanted: &Wanted<'_>) -> anyhow::Result<()> {
-        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let config = self.installed_config()?;
         let name = &config.node.name;
-        let has_data = DataDir::new(&config.node.data_dir).identity().exists();
-        ensure!(has_data, text!("server-node-lost-its-data", data = config.node.data_dir.display(), name));
         let identity = identity(&config)?;
         let cluster = difference("--network", &identity.cluster_name, wanted.cluster);
         let mut differences = Vec::from_iter(cluster);
@@ -42,12 +40,20 @@ impl Machine<'_> {
         let certified = names_in(&fs::read(&config.tls.certificate)?);
         let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
         differences.extend(lacking.map(|host| text!("install-certificate-lacks", host)));
-        let differences = Vec::from_iter(differences.iter().map(ToString::to_string)).join("; ");
+        let differences = listed(&differences);
         ensure!(differences.is_empty(), text!("server-node-differs", differences, file = self.file.display()));
         TcpStream::connect(local(config.listen.admin)).with_context(|| text!("server-node-is-stopped", name))?;
         self.console.say(text!("install-already", name, node = identity.node.0, network = identity.cluster_name));
         report(&identity, Change::None, self.console);
         Ok(())
+    }
+
+    /// Loads the configuration, and fails if the node's data is gone.
+    pub(super) fn installed_config(&self) -> anyhow::Result<Config> {
+        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let (data, name) = (&config.node.data_dir, &config.node.name);
+        ensure!(DataDir::new(data).identity().exists(), text!("server-node-lost-its-data", data, name));
+        Ok(config)
     }
 
     /// Lists the flags whose values differ from the configuration in `file`.
@@ -90,6 +96,10 @@ impl Machine<'_> {
         }
         Ok(found)
     }
+}
+
+pub(super) fn listed(differences: &[Text]) -> String {
+    Vec::from_iter(differences.iter().map(ToString::to_string)).join("; ")
 }
 
 fn difference(flag: &str, found: impl Display, asked: Option<impl Display>) -> Option<Text> {

@@ -1,26 +1,21 @@
 //! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
 
-use super::installed::{self, Change, Wanted};
-use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
-use super::service::check_free;
-use super::{called, locking};
+use super::installed::Wanted;
+use super::machine::{Machine, Purpose};
+use super::{called, joining};
 use crate::cmd::console::Console;
-use crate::cmd::join::{make_directory, reason};
+use crate::cmd::join::reason;
 use crate::cmd::unseal::paper;
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, bail};
 use plantao_client::config::Ports;
-use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
-use plantao_client::time::format_rfc3339;
+use plantao_client::pki::Invitation;
 use plantao_client::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
 use plantao_message::{Phrase, text};
-use plantao_node_app::app::Platform;
-use plantao_node_app::config::Config;
 use plantao_node_app::config::address::is_loopback;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::peer::StandIn;
 use plantao_node_services::join::call_back::{self, Found};
-use plantao_node_services::join::convert;
-use plantao_node_store::storage::fs::{DataDir, write_durably};
+use plantao_node_store::storage::fs::write_durably;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use std::path::Path;
@@ -33,8 +28,6 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Within this time a membership change reaches all units, and the operator's command learns that its certificate has arrived.
 const SPREAD_TIME: Duration = Duration::from_secs(4);
-/// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
-const CLOCKS_APART_SECONDS_MAX: u64 = 300;
 
 pub(in crate::cmd) async fn join(
     invitation: &Invitation,
@@ -55,18 +48,8 @@ pub(super) async fn join_through(
     console: Console,
 ) -> anyhow::Result<()> {
     machine.holds_peer_port = stand_in.is_some();
-    if let Some(unfinished) = &machine.unfinished {
-        ensure!(*unfinished == Unfinished::Join, Phrase("server-server-unfinished-installation-repeat-plantaod-setup"));
-        let config = machine.resume()?;
-        let name = &config.node.name;
-        ensure!(*name == invitation.name.as_str(), text!("server-server-joined", name));
-        if let Some(stand_in) = stand_in.take() {
-            free_port(stand_in, &config).await;
-        }
-        start(&machine, &config).await?;
-        console.say(text!("install-finished", name));
-        installed::report(&installed::identity(&config)?, Change::Made, console);
-        return Ok(());
+    if machine.unfinished.is_some() {
+        return joining::resume(&mut machine, Some(&invitation.name), stand_in).await;
     }
     // Only the invitation that this server has joined with counts as a repetition. Any other asks for a new node.
     let (used, fingerprint) = (machine.file.with_extension("invitation"), invitation.key()?.to_string());
@@ -82,7 +65,7 @@ pub(super) async fn join_through(
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
     let offer = ask_for_offer(&mut client, invitation).await?;
-    compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
+    joining::compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { Purpose::Unit } else { Purpose::OffSite };
     machine.inherited_site = offer.site.parse().ok();
     let ports = machine.ask_address()?;
@@ -104,45 +87,22 @@ pub(super) async fn join_through(
         }
     }
 
-    let (key, page_key) = (KeyRequest::new(None)?, KeyRequest::new(None)?);
-    let hosts: Vec<String> = machine.hosts.iter().map(ToString::to_string).collect();
-    console.say(text!(
-        "install-show-code",
-        code = confirmation_code([key.request_pem(), page_key.request_pem()], &config.node.peer_address, &hosts)
-    ));
-    let application = ApplyRequest {
-        node: Some(convert::request(&config.node, config.upgrade.level_max, "")),
-        hosts,
-        has_named_country: machine.country.is_some(),
-        page_request_pem: page_key.request_pem().to_owned(),
-        request_pem: key.request_pem().to_owned(),
-    };
+    let application = joining::make_request(&mut machine, &config)?;
+    console.say(text!("install-show-code", code = joining::code(&application)));
     let answer = tokio::select! {
         answer = wait_for_operator(&mut client, &application) => answer?,
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
     };
 
-    machine.write_certificate(&config, &key, &answer.certificate_pem, &answer.roots_pem)?;
-    machine.claim_data()?;
-    DataDir::new(&config.node.data_dir).create()?;
-    let joined = make_directory(&config, answer.joined.unwrap_or_default(), phrase, &Platform::default())?;
-    if !answer.page_certificate_pem.is_empty() {
-        machine.write_page(&config, &page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
-    }
+    machine.write_roots(&config, &answer.roots_pem)?;
     machine.written.add([used.clone()])?;
     write_durably(&used, fingerprint.as_bytes())?;
-    machine.commit(purpose, &Unfinished::Join)?;
+    let joined = joining::take_answer(&mut machine, &config, answer, phrase)?;
     if let Some(stand_in) = stand_in.take() {
         wait_until_member(&stand_in, joined.identity.node.0).await;
-        free_port(stand_in, &config).await;
+        joining::free_port(stand_in, &config).await;
     }
-    start(&machine, &config).await?;
-    console.say(text!("install-joined", name = invitation.name, network = joined.identity.cluster_name));
-    if let Some(key_box) = &machine.key_box {
-        locking::report_keepers(key_box, &config, console).await?;
-    }
-    installed::report(&joined.identity, Change::Made, console);
-    joined.rooted.context(Phrase("server-recovery-key-did-not-open"))
+    joining::start(&machine, &config, joined).await
 }
 
 /// Returns the server's TLS client, set up for the direction in which it connects with the inviting node.
@@ -172,15 +132,6 @@ async fn wait_until_member(stand_in: &StandIn, node: u64) {
     sleep(SPREAD_TIME).await;
 }
 
-/// Stops the temporary relay and waits for its port, because the listener closes a moment later.
-async fn free_port(stand_in: StandIn, config: &Config) {
-    let began = Instant::now();
-    stand_in.stop().await;
-    while check_free(&[config.listen.peer]).is_err() && began.elapsed() < SILENCE_MAX {
-        sleep(ASK_EVERY).await;
-    }
-}
-
 /// Asks the inviting node what the invitation offers this server.
 async fn ask_for_offer(
     client: &mut JoinServiceClient<Channel>,
@@ -200,27 +151,6 @@ async fn ask_for_offer(
         }
         sleep(ASK_EVERY).await;
     }
-}
-
-async fn start(machine: &Machine<'_>, config: &Config) -> anyhow::Result<()> {
-    let purpose = if config.slots.root.is_some() { Purpose::Unit } else { Purpose::OffSite };
-    machine.start(config).await.context(NOT_FINISHED)?;
-    machine.finish(purpose).await.context(NOT_FINISHED)
-}
-
-/// Checks the clock before joining. With a wrong clock, the node would reject its own certificate after the cluster had given it
-/// an id.
-fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
-    let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
-    ensure!(
-        network_ms == 0 || own_seconds.abs_diff(network_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
-        text!(
-            "server-clock-of-server-says-own-seconds",
-            own_seconds = moment(own_seconds),
-            cluster = moment(network_ms / 1_000)
-        )
-    );
-    Ok(())
 }
 
 /// Waits for the operator's confirmation, at most until the operator's command closes the invitation after an hour.

@@ -61,6 +61,12 @@ pub(super) enum Purpose {
     OffSite,
 }
 
+impl Purpose {
+    pub(super) const fn of(config: &Config) -> Self {
+        if config.slots.root.is_some() { Self::Unit } else { Self::OffSite }
+    }
+}
+
 /// The command that began an installation which has its configuration in place but is not finished.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Unfinished {
@@ -178,6 +184,7 @@ impl Machine<'_> {
         ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
         if self.draft().exists() {
             self.reserve()?;
+            self.written = UndoList::new(&self.file);
             UndoList::left_over(&self.file).undo();
             self.key_box = KeyBox::find(&self.file)?;
         }
@@ -267,6 +274,7 @@ impl Machine<'_> {
         self.reserve()?;
         // Another installation may have finished while this one asked its questions.
         ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
+        let _ = fs::remove_file(self.request_file());
         self.written.add([self.draft()])?;
         write_durably(&self.draft(), self.configuration(name, ports, purpose)?.as_bytes())?;
         create_dir_durably(&self.keys)?;
@@ -301,42 +309,68 @@ impl Machine<'_> {
         Ok(())
     }
 
-    pub(super) fn write_certificate(
-        &mut self,
-        config: &Config,
-        key: &KeyRequest,
-        certificate: &str,
-        roots: &str,
-    ) -> anyhow::Result<()> {
+    /// Generates and writes the node's key and, for a unit, the web app's key and settings.
+    pub(super) fn make_keys(&mut self, config: &Config) -> anyhow::Result<[KeyRequest; 2]> {
+        let [key, page_key] = [KeyRequest::new(None)?, KeyRequest::new(None)?];
         create_dir_durably(&self.file.with_file_name("tls"))?;
-        let tls = &config.tls;
+        self.written.add([config.tls.key.clone()])?;
+        self.service.write_key(self.key_box.as_ref(), &config.tls.key, key.key_pem().as_bytes())?;
+        if Purpose::of(config) == Purpose::Unit {
+            self.written.add([self.page().key_file()?, self.page().settings_file()])?;
+            let hosts = page::hosts(self.arguments.page_host.as_ref(), config.listen.public, &self.hosts);
+            self.page().write(config.listen.public, &hosts, &page_key)?;
+        }
+        Ok([key, page_key])
+    }
+
+    pub(super) fn write_roots(&mut self, config: &Config, roots: &str) -> anyhow::Result<()> {
+        create_dir_durably(&self.file.with_file_name("tls"))?;
         // A server that belonged to another cluster may still have that cluster's revocation list.
-        let list = tls.roots.with_file_name(REVOKED_FILE);
+        let list = config.tls.roots.with_file_name(REVOKED_FILE);
         if list.exists() {
             fs::remove_file(&list).with_context(|| text!("system-cannot-write", path = list.display()))?;
         }
-        self.written.add([&tls.key, &tls.certificate, &tls.roots].map(PathBuf::clone))?;
-        self.service.write_key(self.key_box.as_ref(), &tls.key, key.key_pem().as_bytes())?;
-        for (path, text) in [(&tls.certificate, certificate), (&tls.roots, roots)] {
-            write_durably(path, text.as_bytes())?;
+        self.written.add([config.tls.roots.clone()])?;
+        Ok(write_durably(&config.tls.roots, roots.as_bytes())?)
+    }
+
+    /// Writes the certificates for the keys of [`Self::make_keys`], after [`Self::write_roots`].
+    pub(super) fn write_certificates(&mut self, config: &Config, node: &str, page: &str) -> anyhow::Result<()> {
+        self.written.add([config.tls.certificate.clone()])?;
+        write_durably(&config.tls.certificate, node.as_bytes())?;
+        match Purpose::of(config) {
+            Purpose::Unit => self.page().write_certificate(page, &fs::read_to_string(&config.tls.roots)?),
+            Purpose::OffSite => Ok(()),
         }
+    }
+
+    /// Keeps a copy of the request, and with it all that was written so far, for a later command that has the answer.
+    pub(super) fn keep_request(&mut self, text: &str) -> anyhow::Result<()> {
+        self.written.add([self.request_file()])?;
+        write_durably(&self.request_file(), text.as_bytes())?;
+        self.written.keep_until(self.request_file());
         Ok(())
     }
 
-    pub(super) fn write_page(
-        &mut self,
-        config: &Config,
-        key: &KeyRequest,
-        certificate: &str,
-        roots: &str,
-    ) -> anyhow::Result<()> {
-        self.written.add([self.page().settings_file()])?;
-        let hosts = page::hosts(self.arguments.page_host.as_ref(), config.listen.public, &self.hosts);
-        self.page().write(config.listen.public, &hosts, key, certificate, roots)
+    /// Returns to the state of [`Self::keep_request`], and loads the draft of the configuration.
+    pub(super) fn resume_request(&mut self) -> anyhow::Result<Config> {
+        self.reserve()?;
+        self.written = UndoList::left_over(&self.file);
+        self.written.keep_until(self.request_file());
+        self.written.undo();
+        Ok(ConfigArguments { config: self.draft(), set: Vec::new() }.load()?)
+    }
+
+    pub(super) fn request_file(&self) -> PathBuf {
+        self.file.with_extension("request")
     }
 
     /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.
-    pub(super) fn commit(&mut self, purpose: Purpose, by: &Unfinished) -> anyhow::Result<()> {
+    pub(super) fn commit(&mut self, config: &Config, by: &Unfinished) -> anyhow::Result<()> {
+        // The command that takes an answer need not repeat `--keys`.
+        let storage = config.slots.storage.file().filter(|file| file.ends_with("storage.key"));
+        self.keys = storage.and_then(|file| file.parent()).unwrap_or(&self.keys).to_owned();
+        let purpose = Purpose::of(config);
         for path in [self.data.clone(), self.file.with_file_name("tls")].into_iter().chain(self.key_files(purpose)) {
             self.service.give(&path)?;
         }
@@ -346,7 +380,8 @@ impl Machine<'_> {
         write_durably(&Unfinished::file(&self.file), by.text().as_bytes())?;
         rename_durably(&self.draft(), &self.file)?;
         self.written.discard();
-        if self.is_to_lock {
+        let _ = fs::remove_file(self.request_file());
+        if self.key_box.is_some() {
             return Ok(());
         }
         let keys = Volume::of(&self.keys);
@@ -404,7 +439,7 @@ impl Machine<'_> {
         self.arguments.trial.is_some()
     }
 
-    fn draft(&self) -> PathBuf {
+    pub(super) fn draft(&self) -> PathBuf {
         self.file.with_extension("draft")
     }
 

@@ -1,4 +1,4 @@
-//! Installs a server with one command: `plantaod setup` on the first, `plantaod join INVITATION` on the others.
+//! Installs a server with one command: `plantaod setup` on the first, `plantaod join` on the others.
 //!
 //! ```text
 //! questions ─► checks ─► keys ─► draft of the configuration ─► certificates ─► data directory ─► configuration ─► services
@@ -12,11 +12,13 @@ mod defaults;
 mod first;
 mod installed;
 mod invited;
+mod joining;
 pub(super) mod locking;
 mod machine;
 mod moving;
 mod page;
 mod relay;
+mod requested;
 mod residence;
 mod service;
 mod undo;
@@ -29,4 +31,5 @@ pub(super) use machine::MachineArguments;
 pub(super) use moving::{Move, move_to};
 pub(super) use page::{Page, page_program};
 pub(super) use relay::{Relay, relay};
+pub(super) use requested::{RequestArguments, answer, request};
 pub(super) use service::{Service, local};

@@ -23,26 +23,11 @@ pub(in crate::cmd) struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Writes all files of the web app. `node` is the node's public listener.
-    pub(super) fn write(
-        &self,
-        node: SocketAddr,
-        hosts: &[SubjectName],
-        key: &KeyRequest,
-        certificate: &str,
-        roots: &str,
-    ) -> anyhow::Result<()> {
+    /// Writes the web app's key and settings. `node` is the node's public listener.
+    pub(super) fn write(&self, node: SocketAddr, hosts: &[SubjectName], key: &KeyRequest) -> anyhow::Result<()> {
         let (service, directory, _) = self.places()?;
         create_dir_durably(&directory)?;
-        service.write_key(
-            KeyBox::find(self.config_file)?.as_ref(),
-            &directory.join("web.key"),
-            key.key_pem().as_bytes(),
-        )?;
-        for (file, text) in [("web.crt", certificate), ("ca.crt", roots)] {
-            write_durably(&directory.join(file), text.as_bytes())?;
-        }
-        service.give(&directory)?;
+        service.write_key(KeyBox::find(self.config_file)?.as_ref(), &self.key_file()?, key.key_pem().as_bytes())?;
         let listen = Ports { host: node.ip().to_string(), first: node.port() };
         let mut settings = vec![
             ("PLANTAO_WEB_DIR", directory.display().to_string()),
@@ -57,6 +42,18 @@ impl Page<'_> {
         }
         let lines: String = settings.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
         Ok(write_durably(&self.settings_file(), lines.as_bytes())?)
+    }
+
+    pub(super) fn write_certificate(&self, certificate: &str, roots: &str) -> anyhow::Result<()> {
+        let (service, directory, _) = self.places()?;
+        for (file, text) in [("web.crt", certificate), ("ca.crt", roots)] {
+            write_durably(&directory.join(file), text.as_bytes())?;
+        }
+        service.give(&directory)
+    }
+
+    pub(super) fn key_file(&self) -> anyhow::Result<PathBuf> {
+        Ok(self.places()?.1.join("web.key"))
     }
 
     /// Starts the web app with the settings in its file, and waits for its port.

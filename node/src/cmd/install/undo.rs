@@ -21,11 +21,13 @@ pub(super) struct UndoList {
     file: PathBuf,
     /// Each path with the time at which it was listed. Only paths that held nothing before are listed.
     paths: Vec<(i64, PathBuf)>,
+    /// [`Self::undo`] keeps this path and all that were listed before it.
+    last_kept: Option<PathBuf>,
 }
 
 impl UndoList {
     pub(super) fn new(config_file: &Path) -> Self {
-        Self { file: config_file.with_extension("undo"), paths: Vec::new() }
+        Self { file: config_file.with_extension("undo"), paths: Vec::new(), last_kept: None }
     }
 
     /// Reads the list that an earlier command has left. It is empty if anybody else has since written to one of its paths.
@@ -35,7 +37,7 @@ impl UndoList {
         let paths: Vec<(i64, PathBuf)> =
             fs::read_to_string(&file).unwrap_or_default().lines().filter_map(line).collect();
         let is_intact = paths.iter().all(|(listed, path)| is_written_around(path, *listed));
-        Self { file, paths: if is_intact { paths } else { Vec::new() } }
+        Self { file, paths: if is_intact { paths } else { Vec::new() }, last_kept: None }
     }
 
     /// Lists paths that the caller is about to write.
@@ -46,17 +48,27 @@ impl UndoList {
             self.paths.retain(|(_, listed)| *listed != path);
             self.paths.push((now, path));
         }
+        self.save()
+    }
+
+    /// Protects `path` and all earlier paths from this command's [`Self::undo`]. They stay listed for a later command.
+    pub(super) fn keep_until(&mut self, path: PathBuf) {
+        self.last_kept = Some(path);
+    }
+
+    fn save(&self) -> anyhow::Result<()> {
         let lines = self.paths.iter().map(|(listed, path)| format!("{listed} {}\n", path.display()));
         Ok(write_durably(&self.file, lines.collect::<String>().as_bytes())?)
     }
 
     /// Removes the listed paths. Errors are ignored, so that the caller reports the failure that came first.
     pub(super) fn undo(&mut self) {
-        if self.paths.is_empty() {
+        let kept = self.paths.iter().position(|(_, path)| Some(path) == self.last_kept.as_ref()).map_or(0, |at| at + 1);
+        if self.paths.len() == kept {
             return;
         }
         let remove = |path: &Path| drop(fs::remove_file(path).or_else(|_| fs::remove_dir_all(path)));
-        for (_, path) in self.paths.iter().rev() {
+        for (_, path) in self.paths.split_off(kept).iter().rev() {
             if path.symlink_metadata().is_ok_and(|found| found.is_file()) || !path.is_dir() {
                 remove(path);
             } else {
@@ -65,7 +77,7 @@ impl UndoList {
                 let _ = fs::remove_dir(path);
             }
         }
-        self.discard();
+        if kept == 0 { self.discard() } else { drop(self.save()) }
     }
 
     /// Drops the list, and keeps the paths.

@@ -1,0 +1,172 @@
+//! `plantaod join --request` and `--answer`: the two messages of a join, carried by files instead of an invitation.
+//!
+//! ```text
+//! --request ─► keys, draft of the configuration, the CA's roots ─► request file ─► plantao member add
+//! --answer  ◄─ checked against those keys and roots, and the clock ◄─ answer file ◄─┘
+//! ```
+//! Neither file is a secret. The answer holds only certificates for keys that never leave this server.
+
+use super::installed::{self, Wanted};
+use super::joining;
+use super::machine::{Machine, Purpose};
+use crate::cmd::unseal::paper;
+use anyhow::{Context as _, anyhow, ensure};
+use plantao_client::identity::{Identity, Slug};
+use plantao_client::pki::{JoinFile, certifies, roots_in};
+use plantao_client::time::format_rfc3339;
+use plantao_client::transport::{Credentials, CredentialsError, unix_seconds};
+use plantao_message::{Phrase, text};
+use plantao_node_app::config::Config;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use serde_json::json;
+use std::fs;
+use std::path::{self, Path, PathBuf};
+use std::time::SystemTime;
+use zeroize::Zeroizing;
+
+/// A request or an answer has a few KiB, and fifty members add less than 20.
+const FILE_BYTES_MAX: u64 = 256 << 10;
+
+/// The flags that make a request.
+#[derive(Debug, clap::Args)]
+pub(in crate::cmd) struct RequestArguments {
+    #[arg(long, value_name = "FILE", group = "way", requires_all = ["name", "ca"], help = "help-server-join-request")]
+    request: Option<PathBuf>,
+    #[arg(long, value_name = "NAME", requires = "request", help = "help-server-install-first-setup-name")]
+    name: Option<Slug>,
+    #[arg(long, value_name = "FILE", requires = "request", help = "help-server-join-ca")]
+    ca: Option<PathBuf>,
+    #[arg(long, requires = "request", help = "help-token-create-off-site")]
+    off_site: bool,
+}
+
+pub(in crate::cmd) async fn request(arguments: &RequestArguments, mut machine: Machine<'_>) -> anyhow::Result<()> {
+    let RequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
+        unreachable!("--request requires --name and --ca");
+    };
+    let (purpose, console) = (if *off_site { Purpose::OffSite } else { Purpose::Unit }, machine.console);
+    let roots = String::from_utf8_lossy(&read_bounded(ca, FILE_BYTES_MAX)?).into_owned();
+    // Any other content would travel in the request, and the file may be a key by mistake.
+    let is_ca = roots_in(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
+    ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
+    let wanted = Wanted { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
+    if machine.is_installed() {
+        return machine.confirm_installed(&wanted);
+    }
+    if machine.unfinished.is_some() {
+        return joining::resume(&mut machine, Some(name), &mut None).await;
+    }
+    let is_free = !out.exists() || read::<ApplyRequest>(out).is_ok();
+    ensure!(is_free, text!("install-not-overwritten", file = out.display()));
+
+    let waiting = waiting_request(&mut machine, &wanted, &roots)?;
+    let changed = waiting.is_none();
+    let request = match waiting {
+        Some(request) => request,
+        None => {
+            machine.clear()?;
+            let ports = machine.ask_address()?;
+            machine.decide_lock(purpose, None)?;
+            let config = machine.prepare(name, &ports, purpose)?;
+            machine.write_roots(&config, &roots)?;
+            let request = joining::make_request(&mut machine, &config)?;
+            let request = ApplyRequest { roots_pem: roots, keyed: purpose == Purpose::Unit, ..request };
+            machine.keep_request(&request.to_text())?;
+            request
+        }
+    };
+    write_durably(&path::absolute(out)?, request.to_text().as_bytes())?;
+    let (code, flags) = (joining::code(&request), if *off_site { " --off-site" } else { "" });
+    if !changed {
+        console.say(Phrase("install-unchanged"));
+    }
+    console.say(text!("install-requested", name, code, file = out.display(), flags));
+    console.document(&json!({
+        "schema_version": 1, "kind": "join_request", "changed": changed, "name": name.as_str(), "code": code, "file": out,
+    }));
+    Ok(())
+}
+
+/// Returns the request that this server has made earlier, if its keys are at hand and it is what the command asks for.
+fn waiting_request(
+    machine: &mut Machine<'_>,
+    wanted: &Wanted<'_>,
+    roots: &str,
+) -> anyhow::Result<Option<ApplyRequest>> {
+    let Ok((config, request)) = earlier_request(machine) else { return Ok(None) };
+    let has_hosts = machine.arguments.host.iter().all(|host| request.hosts.contains(&host.to_string()));
+    let is_same =
+        has_hosts && request.roots_pem == roots && machine.differences(&machine.draft(), &config, wanted)?.is_empty();
+    Ok(is_same.then_some(request))
+}
+
+fn earlier_request(machine: &mut Machine<'_>) -> anyhow::Result<(Config, ApplyRequest)> {
+    let file = machine.request_file();
+    ensure!(file.exists() && machine.draft().exists(), Phrase("server-no-request"));
+    let config = machine.resume_request()?;
+    // A locked server has no unlock server yet, so it loses its keys with its power.
+    ensure!(config.tls.key.exists(), Phrase("server-request-lost-its-keys"));
+    Ok((config, read(&file)?))
+}
+
+pub(in crate::cmd) async fn answer(
+    file: &Path,
+    mut machine: Machine<'_>,
+    recovery_file: Option<&Path>,
+) -> anyhow::Result<()> {
+    let answer: ApplyResponse = read(file)?;
+    if machine.file.exists() {
+        let own = installed::identity(&machine.installed_config()?)?;
+        let is_own = answer.joined.as_ref().is_some_and(|joined| {
+            joined.node_id == own.node.0 && joined.cluster_id == own.cluster.as_bytes().as_slice()
+        });
+        ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
+        return match machine.unfinished {
+            Some(_) => joining::resume(&mut machine, None, &mut None).await,
+            None => machine.confirm_installed(&Wanted::default()),
+        };
+    }
+    let (config, request) = earlier_request(&mut machine)?;
+    let differences = machine.differences(&machine.draft(), &config, &Wanted::default())?;
+    ensure!(differences.is_empty(), text!("server-request-differs", differences = installed::listed(&differences)));
+    check(&answer, &request, &config)?;
+    let why = Phrase("server-no-unit-left-to-hand").local();
+    let phrase = answer.needs_paper.then(|| paper(recovery_file, why, machine.console)).transpose()?;
+    let joined = joining::take_answer(&mut machine, &config, answer, phrase)?;
+    joining::start(&machine, &config, joined).await
+}
+
+/// Accepts only an answer that the CA of the request has signed for this server's keys, and that has not expired.
+fn check(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
+    let (key, now) = (Zeroizing::new(fs::read(&config.tls.key)?), SystemTime::now());
+    ensure!(
+        certifies(answer.certificate_pem.as_bytes(), &request.request_pem),
+        Phrase("server-answer-for-another-server")
+    );
+    joining::refuse_slow_clock(unix_seconds(now), answer.now_ms)?;
+    let identity = |pem: &str| match Credentials::from_pem(pem.as_bytes(), &key, request.roots_pem.as_bytes(), now) {
+        Ok(credentials) => Ok(credentials.leaf().identity.clone()),
+        Err(CredentialsError::Expired { not_after, now }) => {
+            let [until, now] =
+                [not_after, now].map(|time| format_rfc3339(time.saturating_mul(1_000)).unwrap_or_default());
+            Err(anyhow!(text!("server-answer-expired", until, now)))
+        }
+        Err(error) => Err(anyhow!(error).context(Phrase("server-answer-of-another-cluster"))),
+    };
+    let joined = answer.joined.as_ref().context(Phrase("server-answer-damaged"))?;
+    let cluster: Slug = joined.cluster_name.parse().ok().context(Phrase("server-answer-damaged"))?;
+    let is_whole = identity(&answer.certificate_pem)?
+        == Identity::Node { cluster: cluster.clone(), id: joined.node_id }
+        && identity(&answer.new_node_certificate_pem)?
+            == Identity::NewNode { cluster, name: config.node.name.parse()? }
+        && joined.keyed == request.keyed
+        && (!request.keyed || certifies(answer.page_certificate_pem.as_bytes(), &request.page_request_pem));
+    ensure!(is_whole, Phrase("server-answer-damaged"));
+    Ok(())
+}
+
+fn read<T: JoinFile>(file: &Path) -> anyhow::Result<T> {
+    T::from_text(&read_bounded(file, FILE_BYTES_MAX)?)
+        .with_context(|| text!("install-not-a-join-file", file, label = T::LABEL))
+}

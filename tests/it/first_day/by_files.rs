@@ -1,0 +1,186 @@
+//! Servers join with a request file and an answer file, and a join goes on when the leader dies.
+
+use super::repeated::{document, install, refused};
+use super::site::{Site, eventually};
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use plantao_client::pki::JoinFile as _;
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use rustix::process::Signal;
+use std::fs;
+
+const CA: &str = "/media/autoridade/ca.crt";
+
+fn set_up(site: &mut Site, machine: &str, flags: &str) {
+    let host = site.address(machine);
+    install(site, machine, &format!("plantaod setup --network clinica --name centro --host {host} {flags}"));
+}
+
+/// Returns the command with which `machine` asks to join as `name`. Its files are beside the machines.
+fn request(site: &mut Site, machine: &str, name: &str, flags: &str) -> String {
+    format!(
+        "plantaod join --request ../{machine}.request --name {name} --host {} --ca {CA} {flags}",
+        site.address(machine)
+    )
+}
+
+fn add(machine: &str, name: &str, flags: &str) -> String {
+    format!("plantao member add {name} --request ../{machine}.request --answer ../{machine}.answer {flags}")
+}
+
+fn take(machine: &str) -> String {
+    format!("plantaod join --answer ../{machine}.answer")
+}
+
+fn join(site: &mut Site, name: &str, flags: &str) {
+    let asking = request(site, name, name, flags);
+    site.run(name, &asking);
+    site.run("centro", &add(name, name, flags));
+    install(site, name, &take(name));
+    site.run("centro", &format!("plantao member add {name} {flags}"));
+}
+
+fn node_count(site: &Site) -> usize {
+    site.json("centro", "plantao member list --all")["members"].as_array().unwrap().len()
+}
+
+#[test]
+fn a_server_joins_by_files_and_an_answer_admits_no_other() {
+    let mut site = Site::new();
+    set_up(&mut site, "centro", "--authority /media/autoridade --recovery-file papel.txt");
+    let asking = request(&mut site, "jardins", "jardins", "--card-file ../codigo --country BR");
+    let (first, second) = (document(&site, "jardins", &asking), document(&site, "jardins", &asking));
+    assert_eq!((&first["changed"], &second["changed"], &first["code"]), (&true.into(), &false.into(), &second["code"]));
+
+    let signing = add("jardins", "jardins", "");
+    refused(&site, "centro", &add("jardins", "lapa", ""), 2, "--name is “jardins”");
+    refused(&site, "centro", &add("jardins", "jardins", "--off-site"), 2, "the node is a unit");
+    refused(&site, "centro", &signing.replace("../jardins.answer", "papel.txt"), 2, "holds something else");
+    refused(&site, "centro", &signing.replace("../jardins.answer", "no/where"), 1, "no/where");
+    assert_eq!(node_count(&site), 1);
+    let (first, second) = (document(&site, "centro", &signing), document(&site, "centro", &signing));
+    assert_eq!((&first["changed"], &second["changed"]), (&true.into(), &false.into()));
+    assert_eq!((&first["new_member"]["node_id"], node_count(&site)), (&2.into(), 2));
+    site.run("centro", "! grep -l 'PRIVATE KEY' ../jardins.request ../jardins.answer");
+
+    another_server_is_refused(&mut site);
+    another_cluster_is_refused(&mut site);
+    an_expired_answer_is_refused(&site);
+    assert!(!site.path("jardins/plantaod.toml").exists());
+
+    let joined = install(&mut site, "jardins", &take("jardins"));
+    assert_eq!((&joined["changed"], &joined["node"]), (&true.into(), &2.into()));
+    let member = document(&site, "centro", "plantao member add jardins");
+    assert_eq!((&member["changed"], &member["new_member"]["voter"]), (&false.into(), &true.into()));
+    for (machine, line) in [("jardins", &asking), ("centro", &signing), ("jardins", &take("jardins"))] {
+        assert_eq!(document(&site, machine, line)["changed"], false, "{line}");
+    }
+    refused(&site, "centro", &take("jardins"), 1, "the answer is for another node");
+    site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 0, "");
+    site.until("centro", "plantao lock status -o json", 0, "jardins");
+}
+
+/// A wiped server is another server too, because it has lost its key.
+fn another_server_is_refused(site: &mut Site) {
+    refused(site, "outro", &take("jardins"), 1, "has made no request");
+    let asking = request(site, "outro", "jardins", "");
+    site.run("outro", &asking);
+    refused(site, "outro", &take("jardins"), 1, "the answer is for another server");
+    let signing = add("outro", "jardins", "");
+    for line in [signing.replace("outro.answer", "jardins.answer"), signing] {
+        refused(site, "centro", &line, 11, "plantao member replace jardins");
+    }
+    assert_eq!(node_count(site), 2);
+}
+
+/// The other cluster has the same name, as a rehearsal has.
+fn another_cluster_is_refused(site: &mut Site) {
+    set_up(site, "ensaio", "--authority /media/ensaio --recovery-file chave");
+    let signing = "plantao member add jardins --recovery-file chave --answer ../ensaio.answer --request";
+    refused(site, "ensaio", &format!("{signing} ../jardins.request"), 2, "the CA of another cluster");
+    let mut changed = ApplyRequest::from_text(&fs::read(site.path("jardins.request")).unwrap()).unwrap();
+    changed.roots_pem = fs::read_to_string(site.path("media/ensaio/ca.crt")).unwrap();
+    fs::write(site.path("ensaio.request"), changed.to_text()).unwrap();
+    site.run("ensaio", &format!("{signing} ../ensaio.request"));
+    refused(site, "jardins", &take("ensaio"), 1, "has not signed this answer");
+    site.stop("ensaio", Signal::KILL);
+}
+
+fn an_expired_answer_is_refused(site: &Site) {
+    // The node's own certificate lasts for years, and must not pass for the one that expires.
+    let mut changed = ApplyResponse::from_text(&fs::read(site.path("jardins.answer")).unwrap()).unwrap();
+    changed.new_node_certificate_pem = changed.certificate_pem.clone();
+    fs::write(site.path("changed.answer"), changed.to_text()).unwrap();
+    refused(site, "jardins", &take("changed"), 1, "does not agree with its own certificates");
+    if has_faketime() {
+        let later = format!("LD_PRELOAD={FAKETIME} FAKETIME=+2h DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1");
+        refused(site, "jardins", &format!("{later} {}", take("jardins")), 1, "the answer expired");
+        site.run("centro", "cp ../jardins.answer ../later.answer");
+        let signing = add("jardins", "jardins", "").replace("jardins.answer", "later.answer");
+        let renewed = document(site, "centro", &format!("{later} {signing}"));
+        assert_eq!((&renewed["changed"], &renewed["new_member"]["node_id"]), (&true.into(), &2.into()));
+    }
+}
+
+/// Kills the leader, and returns its name.
+fn kill_leader(site: &mut Site) -> String {
+    let leader = eventually(|| {
+        let list: serde_json::Value =
+            serde_json::from_str(&site.until("centro", "plantao member list -o json", 0, "")).unwrap();
+        let leader = list["members"].as_array().unwrap().iter().find(|node| node["node_id"] == list["leader_id"]);
+        Ok(leader.ok_or(list.to_string())?["name"].as_str().unwrap().to_owned())
+    });
+    site.stop(&leader, Signal::KILL);
+    leader
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_join_survives_the_death_of_the_leader() {
+    let mut site = Site::new();
+    set_up(&mut site, "centro", "--authority /media/autoridade --recovery-file papel.txt");
+    join(&mut site, "cofre", "--off-site");
+    join(&mut site, "jardins", "");
+
+    // The node that passes the messages forgets the invitation after the new server has got its id.
+    let mut inviting = site.spawn("centro", "plantao member add moema");
+    let (invitation, address) = (inviting.word_after("plantaod join"), site.address("moema"));
+    let host = ["centro", "cofre", "jardins"]
+        .into_iter()
+        .find(|name| invitation.contains(&format!("@{}:", site.address(name))));
+    let mut joining = site.spawn("moema", &format!("echo $$ >pid; exec plantaod join {invitation} --host {address}"));
+    let code = joining.word_after("Código");
+    inviting.word_after("com o código");
+    site.run("moema", "kill -STOP $(cat pid)");
+    inviting.answer(&code);
+    site.until("centro", "plantao pki list", 0, "web/node-4");
+    site.stop(host.unwrap(), Signal::KILL);
+    site.start(host.unwrap());
+    site.run("moema", "kill -CONT $(cat pid)");
+    site.adopt("moema", &mut joining);
+    joining.succeed();
+    inviting.succeed();
+    let again = document(&site, "moema", &format!("plantaod join {invitation} --host {address}"));
+    assert_eq!((&again["changed"], &again["node"]), (&false.into(), &4.into()));
+
+    // The leader is down when the request is signed, and the next one when the answer is taken.
+    let asking = request(&mut site, "lapa", "lapa", "");
+    site.run("lapa", &asking);
+    let first = kill_leader(&mut site);
+    site.run("centro", &add("lapa", "lapa", ""));
+    site.start(&first);
+    site.until("centro", &format!("plantao member add {first} || plantao member add {first} --off-site"), 0, "");
+    let second = kill_leader(&mut site);
+    install(&mut site, "lapa", &take("lapa"));
+    site.start(&second);
+    site.until("centro", "plantao member add lapa >/dev/null; plantao member list", 0, "5 votantes");
+    assert_eq!(node_count(&site), 5);
+
+    // `join --country` confirms the country of a replacement too.
+    site.cut_power("lapa");
+    site.until("centro", "plantao member add lapa --timeout 1", 11, "plantao member replace lapa");
+    let replacing = site.spawn("centro", "plantao member replace lapa --invite --reason troca --confirm lapa");
+    site.join(replacing, "nova", "--country BR");
+    let places = site.json("centro", "plantao privacy residency list")["places"].take();
+    let is_confirmed = |place: &serde_json::Value| place["name"] == "lapa" && place["confirmed_at"].is_string();
+    assert!(places.as_array().unwrap().iter().any(is_confirmed), "{places}");
+}
