@@ -98,7 +98,7 @@ pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failur
     if !has_box() || KeyFolder::of(&key).is_some() {
         return Ok(());
     }
-    let file = format!("'{}'", key.display().to_string().replace('\'', r"'\''"));
+    let file = plantao_client::shell::shell_word(&key.to_string_lossy());
     let create = if key.exists() { String::new() } else { format!("install -Dm600 /dev/null {file} && ") };
     let command = format!("{create}plantaod lock add {file}");
     let why = text!("cli-new-key-would-unprotected", command).to_string();

@@ -26,7 +26,7 @@ pub(crate) fn text(bytes: &[u8]) -> String {
 
 /// Bytes in lowercase hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 /// Parses a UUID, or derives the id from an import's label, without asking the cluster.

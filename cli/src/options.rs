@@ -2,7 +2,6 @@
 //! without a dependency cycle.
 
 use crate::output::{Colour, Format};
-use clap::builder::TypedValueParser as _;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args};
 use plantao_client::id::Id;

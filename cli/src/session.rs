@@ -3,7 +3,6 @@
 use crate::cause::LateNodes;
 use crate::cluster::{ClusterCalls, Header};
 use crate::context;
-use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
 use crate::ids;
@@ -16,6 +15,7 @@ use crate::when::{self, Zone};
 use plantao_client::connect::OpenError;
 use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_client::retry::RetryPolicy;
+use plantao_client::shell::shell_word;
 use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
 use plantao_message::{Phrase, Text, text};

@@ -138,15 +138,7 @@ impl Zone {
 
 /// `90s`, `30min`, `2h` or `3d`, in milliseconds.
 pub(crate) fn span_ms(text: &str) -> Option<i64> {
-    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let unit_ms = match &text[digits..] {
-        "s" => 1_000,
-        "m" | "min" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    text[..digits].parse::<i64>().ok()?.checked_mul(unit_ms)
+    plantao_client::time::parse_duration(text)?.as_millis().try_into().ok()
 }
 
 /// Returns the parser of a flag that takes seconds within `range`, as a bare number or as a span such as `5min`.
@@ -255,7 +247,7 @@ mod tests {
             assert!((ms - ahead).abs() < 5_000 && (ms - ago).abs() < 5_000, "{text}");
         }
         assert_eq!(zone.ahead("2026-11-24 14:45").unwrap(), zone.parse("2026-11-24 14:45").unwrap());
-        for text in ["", "h", "2", "2 h", "-2h", "2w", "99999999999999999999h", "9999999999999999d"] {
+        for text in ["", "h", "2", "-2h", "14:30:00", "99999999999999999999h", "9999999999999999d"] {
             assert!(zone.ahead(text).is_err(), "{text}");
         }
     }

@@ -16,5 +16,5 @@ pub mod synthetic;
 pub use plantao_client_core::{AdminNode, Cluster, ConnectOptions, Error, Id, Written, id_for_label};
 pub use plantao_client_core::{
     archive, clinical, config, connect, country, error, id, identity, images, lock, pki, process, retry, routes,
-    services, text_file, time, topology, transport, volume, words, work,
+    services, shell, text_file, time, topology, transport, volume, words, work,
 };

@@ -1,6 +1,7 @@
 //! Identifiers: opaque, 128 bits, one type each. They appear in row keys and logs, so they must never be derived from
 //! anything that names a person (a CPF, a telephone number, a name).
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use minicbor::{Decode, Encode};
 use std::fmt;
 
@@ -20,23 +21,11 @@ fn parse(text: &str) -> Result<[u8; 16], ParseIdError> {
 
 /// Parses exactly `N` bytes of hexadecimal digits, ignoring hyphens.
 fn hexadecimal<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let mut bytes = [0_u8; N];
-    let mut digits = text.chars().filter(|c| *c != '-').map(|c| c.to_digit(16));
-    for byte in &mut bytes {
-        let (Some(Some(high)), Some(Some(low))) = (digits.next(), digits.next()) else { return None };
-        *byte = u8::try_from(high * 16 + low).ok()?;
-    }
-    digits.next().is_none().then_some(bytes)
+    HEXLOWER_PERMISSIVE.decode(text.replace('-', "").as_bytes()).ok()?.try_into().ok()
 }
 
 fn write(bytes: &[u8; 16], f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    for (i, byte) in bytes.iter().enumerate() {
-        if matches!(i, 4 | 6 | 8 | 10) {
-            f.write_str("-")?;
-        }
-        write!(f, "{byte:02x}")?;
-    }
-    Ok(())
+    write!(f, "{}", uuid::Uuid::from_bytes(*bytes))
 }
 
 macro_rules! id {
@@ -154,7 +143,7 @@ macro_rules! digest_id {
         /// 64 lowercase hexadecimal digits.
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+                data_encoding::HEXLOWER.encode_write(&self.0, f)
             }
         }
 

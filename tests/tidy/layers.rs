@@ -30,10 +30,10 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("text", vec![]),
         ("text/message", vec![]),
         ("text/help", vec!["text"]),
-        ("client/dicom", vec![]),
-        ("client/core", vec!["client/dicom", "proto"]),
+        ("client/formats", vec![]),
+        ("client/core", vec!["client/formats", "proto"]),
         ("client/words", vec![]),
-        ("client/intake", vec!["client/dicom", "client/words"]),
+        ("client/intake", vec!["client/formats", "client/words"]),
         ("client", vec!["client/core", "client/intake", "client/words", "proto", "text"]),
         ("node/local", vec!["client/core", "proto"]),
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
@@ -98,7 +98,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let mut found = Vec::new();
     // These crates have few dependencies, and should not wait for those of the other crates.
     let apart = [
-        "plantao-client-dicom",
+        "plantao-client-formats",
         "plantao-client-intake",
         "plantao-client-words",
         "plantao-domain",

@@ -47,7 +47,6 @@ const OWNERS: &[(&str, &[&str])] = &[
         "ring",
         &[
             "node/store/src/crypto/aead.rs",
-            "node/store/src/crypto/factors.rs",
             "client/core/src/archive/signature.rs",
             "client/core/src/pki/vault.rs",
             "web/src/upload/spool.rs",
@@ -57,10 +56,19 @@ const OWNERS: &[(&str, &[&str])] = &[
     ),
     ("x25519_dalek", &["node/store/src/crypto/"]),
     ("object_store", &["client/core/src/archive/bucket/"]),
-    ("reqwest", &["client/core/src/archive/bucket/", "node/services/src/door/acme.rs", "/notices/own_path.rs"]),
+    (
+        "reqwest",
+        &[
+            "client/core/src/archive/bucket/",
+            "/transport/http.rs",
+            "node/services/src/door/acme.rs",
+            "/notices/own_path.rs",
+        ],
+    ),
     ("instant_acme", &["node/services/src/door/acme.rs"]),
     ("hickory_resolver", &["node/services/src/door/caa.rs"]),
     ("argon2", &["node/store/src/crypto/"]),
+    ("totp_rs", &["node/store/src/crypto/factors.rs"]),
     ("hkdf", &["node/store/src/crypto/"]),
     ("lettre", &["node/services/src/monitoring/notices/smtp.rs"]),
     ("rustls", &["/transport/", "/transport.rs"]),

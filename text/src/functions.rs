@@ -74,11 +74,8 @@ pub fn decimal(lang: Lang, number: f64, digits: usize) -> String {
 
 /// A size such as `1,8 MiB`.
 pub fn size(lang: Lang, bytes: u64) -> String {
-    const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
-    match UNITS.into_iter().find(|(_, unit)| bytes >= *unit) {
-        None => format!("{bytes} B"),
-        Some((name, unit)) => format!("{} {name}", decimal(lang, bytes as f64 / unit as f64, 1)),
-    }
+    let text = bytesize::ByteSize(bytes).display().iec().to_string();
+    if lang == Lang::PtBr { text.replace('.', ",") } else { text }
 }
 
 /// A duration in the largest unit that leaves more than one.

@@ -1,13 +1,14 @@
 //! Decides from its address whether a connection comes from inside the clinic.
 
+use ipnet::{IpNet, Ipv6Net};
 use plantao_client::routes::{is_default_router, is_own_address};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
 use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The prefix of one IPv6 network. A computer may take any number of addresses in it.
-const LINK_BITS: u32 = 64;
+const LINK_BITS: u8 = 64;
 
 /// One value of `--inside` or `--proxy`.
 #[derive(Clone, Copy, Debug)]
@@ -19,10 +20,7 @@ pub(crate) enum Network {
     /// The default router, and this server's own addresses except loopback. No other value includes them, because a port forwarder
     /// or a proxy brings its visitors under one of these addresses.
     Router,
-    Range {
-        first: IpAddr,
-        bits: u32,
-    },
+    Range(IpNet),
 }
 
 impl FromStr for Network {
@@ -30,43 +28,34 @@ impl FromStr for Network {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         const HELP: &str = "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local, own-ipv6 or router";
-        let text = text.trim();
-        match text {
-            "local" => return Ok(Self::Local),
-            "own-ipv6" => return Ok(Self::OwnIpv6),
-            "router" => return Ok(Self::Router),
-            _ => {}
+        match text.trim() {
+            "local" => Ok(Self::Local),
+            "own-ipv6" => Ok(Self::OwnIpv6),
+            "router" => Ok(Self::Router),
+            range if range.contains('/') => range.parse().map(Self::Range).map_err(|_| HELP),
+            address => address.parse().map(|ip: IpAddr| Self::Range(ip.to_canonical().into())).map_err(|_| HELP),
         }
-        let (first, bits) = text.split_once('/').map_or((text, None), |(first, bits)| (first, Some(bits)));
-        let first = first.parse::<IpAddr>().map_err(|_| HELP)?.to_canonical();
-        let bits_max = if first.is_ipv4() { Ipv4Addr::BITS } else { Ipv6Addr::BITS };
-        let bits = bits.map_or(Some(bits_max), |bits| bits.parse().ok()).filter(|bits| *bits <= bits_max);
-        Ok(Self::Range { first, bits: bits.ok_or(HELP)? })
     }
 }
 
 impl Network {
     fn contains(self, address: IpAddr, own: IpAddr) -> bool {
         match (self, address) {
-            (Self::Range { first, bits }, _) => prefix(first, bits) == prefix(address, bits),
+            (Self::Range(range), _) => range.contains(&address),
             (Self::Local, IpAddr::V4(ip)) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
             (Self::Local, IpAddr::V6(ip)) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
-            (Self::OwnIpv6, _) => address.is_ipv6() && prefix(address, LINK_BITS) == prefix(own, LINK_BITS),
+            (Self::OwnIpv6, _) => address.is_ipv6() && subscriber(address) == subscriber(own),
             (Self::Router, _) => false,
         }
     }
 }
 
-fn prefix(address: IpAddr, bits: u32) -> IpAddr {
-    match address {
-        IpAddr::V4(ip) => Ipv4Addr::from_bits(ip.to_bits() & !u32::MAX.unbounded_shr(bits)).into(),
-        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & !u128::MAX.unbounded_shr(bits)).into(),
-    }
-}
-
 /// Returns the address or prefix that rate limits count as one client on the internet.
 pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
-    prefix(address.to_canonical(), LINK_BITS)
+    match address.to_canonical() {
+        IpAddr::V6(ip) => Ipv6Net::new_assert(ip, LINK_BITS).network().into(),
+        ipv4 => ipv4,
+    }
 }
 
 /// Where a connection comes from.

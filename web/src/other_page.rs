@@ -6,9 +6,9 @@
 use crate::options::Options;
 use crate::sight::{ClusterView, OtherPage};
 use plantao_client::config::Ports;
+use plantao_client::transport::http;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -78,13 +78,9 @@ async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Optio
 
 /// Probes another unit's status page, which opens only inside the clinic. This server and its staff take the same route there.
 async fn counts_us_as_inside(status_page: &str) -> bool {
-    const OK: &[u8; 12] = b"HTTP/1.1 200";
-    let asking = async {
-        let (mut stream, mut start) = (TcpStream::connect(status_page).await?, [0; OK.len()]);
-        stream.write_all(format!("HEAD /icon.svg HTTP/1.1\r\nHost: {status_page}\r\n\r\n").as_bytes()).await?;
-        stream.read_exact(&mut start).await.map(|_| start == *OK)
-    };
-    matches!(timeout(ANSWER_TIME_MAX, asking).await, Ok(Ok(true)))
+    http::get_directly(&format!("http://{status_page}/icon.svg"), ANSWER_TIME_MAX)
+        .await
+        .is_ok_and(|it| it.status() == 200)
 }
 
 #[cfg(test)]
@@ -92,6 +88,7 @@ async fn counts_us_as_inside(status_page: &str) -> bool {
 mod tests {
     use super::*;
     use clap::Parser as _;
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::{TcpListener, TcpSocket};
 
     /// Reserves a port, which refuses connections until the test listens on it.

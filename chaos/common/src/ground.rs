@@ -139,19 +139,7 @@ pub fn micros(duration: Duration) -> u64 {
 
 /// Parses a size such as `64KiB`, `200MB` or a plain number of bytes.
 pub fn bytes(text: &str) -> Result<u64, String> {
-    let number = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
-    let unit = match &text[number.len()..] {
-        "" | "B" => 1,
-        "kB" => 1_000,
-        "MB" => 1_000_000,
-        "GB" => 1_000_000_000,
-        "KiB" => 1 << 10,
-        "MiB" => 1 << 20,
-        "GiB" => 1 << 30,
-        other => return Err(format!("{other:?} is no unit: B, kB, MB, GB, KiB, MiB, GiB")),
-    };
-    let number: u64 = number.trim().parse().map_err(|_| format!("{text:?} is no number of bytes"))?;
-    number.checked_mul(unit).ok_or_else(|| format!("{text:?} is too many"))
+    text.parse().map(|size: bytesize::ByteSize| size.as_u64())
 }
 
 /// Prints a line to standard output.

@@ -3,6 +3,8 @@
 
 use anyhow::{Context, bail};
 use plantao_node_local::local_network::{LocalNetwork, Node};
+use procfs_core::FromRead as _;
+use procfs_core::process::{Io, Status};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -81,16 +83,11 @@ pub fn command(words: &[String], program: &Path) -> Command {
 /// Returns a node's peak resident memory since its start, in bytes (`VmHWM`).
 pub fn resident_peak(node: &Node) -> anyhow::Result<u64> {
     let pid = node.pid().with_context(|| format!("{} does not run", node.name()))?;
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no VmHWM")?;
-    let kib: u64 = line.trim().trim_end_matches("kB").trim().parse()?;
-    Ok(kib << 10)
+    Ok(Status::from_file(format!("/proc/{pid}/status"))?.vmhwm.context("no VmHWM")? << 10)
 }
 
 /// Returns the bytes that a node has read from files so far, from the page cache or the disk (`rchar`).
 pub fn read_bytes(node: &Node) -> anyhow::Result<u64> {
     let pid = node.pid().with_context(|| format!("{} does not run", node.name()))?;
-    let io = std::fs::read_to_string(format!("/proc/{pid}/io"))?;
-    let read = io.lines().find_map(|line| line.strip_prefix("rchar:")).context("no rchar")?;
-    Ok(read.trim().parse()?)
+    Ok(Io::from_file(format!("/proc/{pid}/io"))?.rchar)
 }

@@ -1,10 +1,11 @@
 //! Compares two systems by loading them alternately, for a few seconds (a turn) each. A machine's speed drifts by more than most
 //! of the measured differences, so the systems alternate and each is judged by the median of its turns.
 
-use anyhow::Context;
 use plantao_client::bench::{self, BenchKind, BenchOptions};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_network::{LocalNetwork, Node};
+use procfs_core::FromRead as _;
+use procfs_core::process::Stat;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -128,34 +129,16 @@ pub(crate) const fn word(kind: BenchKind) -> &'static str {
 pub(crate) fn processor_seconds(processes: &[u32]) -> anyhow::Result<f64> {
     let mut ticks = 0;
     for process in processes {
-        let path = format!("/proc/{process}/stat");
-        let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {path}"))?;
-        ticks += ticks_in(&text).with_context(|| format!("{path} has no times"))?;
+        let stat = Stat::from_file(format!("/proc/{process}/stat"))?;
+        ticks += stat.utime + stat.stime;
     }
     Ok(ticks as f64 / TICKS_PER_SECOND)
-}
-
-/// Sums fields 14 and 15 (user and system time). Field 2, the program's name, may contain spaces and ends at the last `)`.
-fn ticks_in(stat: &str) -> Option<u64> {
-    let (_, rest) = stat.rsplit_once(')')?;
-    let mut fields = rest.split_ascii_whitespace().skip(11);
-    let user: u64 = fields.next()?.parse().ok()?;
-    let system: u64 = fields.next()?.parse().ok()?;
-    Some(user + system)
 }
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn cpu_times_are_parsed_whatever_the_program_name() {
-        let stat = "7 (a ) b) S 1 7 7 0 -1 4194560 1 0 0 0 120 34 0 0 20 0 1 0 5 6 7";
-        assert_eq!(ticks_in(stat), Some(154));
-        assert_eq!(ticks_in("7 (a"), None);
-        assert!(processor_seconds(&[std::process::id()]).unwrap() >= 0.0);
-    }
 
     #[test]
     fn a_side_is_the_median_of_its_turns() {

@@ -19,8 +19,6 @@ use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::process::Child;
 
 pub(super) const UNITS: [usize; 2] = [0, 1];
@@ -272,12 +270,8 @@ impl Clinic {
     /// The headline with which the unit's web app answers "Posso atender?". `None` if the web app does not respond.
     pub(super) async fn headline(&self, unit: usize) -> Option<String> {
         let address = self.published(unit).ok()?;
-        let fetch = async {
-            let (mut stream, mut page) = (TcpStream::connect((address, PAGE_PORT)).await?, String::new());
-            stream.write_all(format!("GET / HTTP/1.0\r\nHost: {address}:{PAGE_PORT}\r\n\r\n").as_bytes()).await?;
-            stream.read_to_string(&mut page).await.map(|_| page)
-        };
-        let page = tokio::time::timeout(PATIENCE, fetch).await.ok()?.ok()?;
+        let url = format!("http://{address}:{PAGE_PORT}/");
+        let page = plantao_client::transport::http::get_directly(&url, PATIENCE).await.ok()?.text().await.ok()?;
         Some(page.rsplit_once("<h1")?.1.split_once('>')?.1.split_once("</h1>")?.0.to_owned())
     }
 

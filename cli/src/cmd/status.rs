@@ -373,7 +373,7 @@ impl Status {
                 medium = copies.medium,
                 received = copies.received_chunks,
                 expected = copies.expected_chunks,
-                missing = (!is_complete).then(|| amount(copies.backlog_bytes)),
+                missing = (!is_complete).then_some(copies.backlog_bytes),
                 missing_ms = copies.backlog_ms,
                 checked_ms = copies.held.map(|held| held.oldest_check_age_ms),
                 bad = copies.held.map_or(0, |held| held.bad_total)
@@ -630,15 +630,6 @@ fn warning_line(node: &str, code: &str, lines: impl Fn(Lang) -> (String, String)
         let (what, remedy) = lines(lang);
         format!("▲ {node}: {what}{code} → {remedy}")
     })
-}
-
-/// Formats bytes in the largest decimal unit that leaves a whole number above nine, or in kilobytes.
-fn amount(bytes: u64) -> String {
-    match bytes {
-        0..10_000_000 => format!("{} kB", bytes.div_ceil(1_000)),
-        10_000_000..10_000_000_000 => format!("{} MB", bytes / 1_000_000),
-        _ => format!("{} GB", bytes / 1_000_000_000),
-    }
 }
 
 /// Returns a command that tests a listener from another computer. Somebody will paste it, so it accepts only a plain address.

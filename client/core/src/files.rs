@@ -73,3 +73,8 @@ fn temporary(path: &Path) -> PathBuf {
     name.push(".new");
     PathBuf::from(name)
 }
+
+/// Returns the content of a PEM file with one block.
+pub(crate) fn pem(label: &str, der: &[u8]) -> String {
+    pem::encode_config(&pem::Pem::new(label, der), pem::EncodeConfig::new().set_line_ending(pem::LineEnding::LF))
+}

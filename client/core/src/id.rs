@@ -8,6 +8,8 @@ use plantao_message::Phrase;
 use std::fmt;
 use std::str::FromStr;
 use std::time::SystemTime;
+use uuid::Uuid;
+use uuid::fmt::Hyphenated;
 
 /// An identifier of 16 bytes. The field that holds it determines what kind of object it names.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -75,39 +77,15 @@ impl FromStr for Id {
     type Err = ParseIdError;
 
     fn from_str(text: &str) -> Result<Self, ParseIdError> {
-        let hyphens_fit = match text.len() {
-            32 => true,
-            36 => [8, 13, 18, 23].into_iter().all(|at| text.as_bytes()[at] == b'-'),
-            _ => false,
-        };
-        if !hyphens_fit {
-            return Err(ParseIdError::Text);
-        }
-        let mut digits = text
-            .bytes()
-            .enumerate()
-            .filter(|(at, _)| text.len() == 32 || ![8, 13, 18, 23].contains(at))
-            .map(|(_, byte)| char::from(byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok()));
-        let mut bytes = [0; 16];
-        for byte in &mut bytes {
-            let (Some(Some(high)), Some(Some(low))) = (digits.next(), digits.next()) else {
-                return Err(ParseIdError::Text);
-            };
-            *byte = high << 4 | low;
-        }
-        if digits.next().is_some() { Err(ParseIdError::Text) } else { Ok(Self(bytes)) }
+        // The library also reads `{…}` and `urn:uuid:…`, which are longer, and which an import takes for labels.
+        let uuid = Uuid::try_parse(text).ok().filter(|_| text.len() <= Hyphenated::LENGTH);
+        uuid.map(|uuid| Self(uuid.into_bytes())).ok_or(ParseIdError::Text)
     }
 }
 
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (at, byte) in self.0.iter().enumerate() {
-            if matches!(at, 4 | 6 | 8 | 10) {
-                f.write_str("-")?;
-            }
-            write!(f, "{byte:02x}")?;
-        }
-        Ok(())
+        Uuid::from_bytes(self.0).fmt(f)
     }
 }
 

@@ -1,23 +1,22 @@
 //! Reads this computer's default routes and own IP addresses from Linux.
 
+use procfs_core::FromRead as _;
+use procfs_core::net::{RouteEntries, RouteEntry};
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 
 /// The port of the discard protocol, on which nothing responds.
 pub const DISCARD_PORT: u16 = 9;
 
-/// Yields the routers of the default routes in `/proc/net/route`, lowest metric first. A tunnel's route has no router.
-pub fn gateways(routes: &str) -> impl Iterator<Item = Ipv4Addr> {
-    routes.lines().filter_map(|route| {
-        let [_, "00000000", gateway, _, _, _, _, "00000000", ..] = route.split_whitespace().collect::<Vec<_>>()[..]
-        else {
-            return None;
-        };
-        u32::from_str_radix(gateway, 16).ok().filter(|ip| *ip != 0).map(|ip| Ipv4Addr::from(ip.to_ne_bytes()))
-    })
+/// Returns the default IPv4 routes that lead to a router, lowest metric first. A tunnel's route has no router.
+#[must_use]
+pub fn default_routes() -> Vec<RouteEntry> {
+    let mut routes = RouteEntries::from_file("/proc/net/route").map(|all| all.0).unwrap_or_default();
+    routes.retain(|route| route.mask.is_unspecified() && !route.gateway.is_unspecified());
+    routes
 }
 
-/// As [`gateways`], for `/proc/net/ipv6_route`.
+/// Yields the routers of the default routes in `/proc/net/ipv6_route`, which the library does not read.
 fn ipv6_gateways(routes: &str) -> impl Iterator<Item = Ipv6Addr> {
     routes.lines().filter_map(|route| {
         let [_, "00", _, _, gateway, ..] = route.split_whitespace().collect::<Vec<_>>()[..] else { return None };
@@ -28,10 +27,11 @@ fn ipv6_gateways(routes: &str) -> impl Iterator<Item = Ipv6Addr> {
 /// Whether a default route leads to this address.
 #[must_use]
 pub fn is_default_router(address: IpAddr) -> bool {
-    let table = |file| fs::read_to_string(file).unwrap_or_default();
     match address {
-        IpAddr::V4(ip) => gateways(&table("/proc/net/route")).any(|gateway| gateway == ip),
-        IpAddr::V6(ip) => ipv6_gateways(&table("/proc/net/ipv6_route")).any(|gateway| gateway == ip),
+        IpAddr::V4(ip) => default_routes().iter().any(|route| route.gateway == ip),
+        IpAddr::V6(ip) => {
+            fs::read_to_string("/proc/net/ipv6_route").is_ok_and(|table| ipv6_gateways(&table).any(|it| it == ip))
+        }
     }
 }
 

@@ -132,6 +132,14 @@ pub fn unix_ms(at: SystemTime) -> i64 {
     ms.clamp(TIME_MS_MIN, TIME_MS_MAX)
 }
 
+/// Parses a duration with its units, such as `250ms`, `30s`, `5min`, `1h30min` or `7d`. A day has 24 hours.
+#[must_use]
+pub fn parse_duration(text: &str) -> Option<std::time::Duration> {
+    // The library would take the time of day `14:30:00` for a duration.
+    let span: jiff::Span = text.trim().parse().ok().filter(|_| !text.contains(':'))?;
+    span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -200,5 +208,15 @@ mod tests {
         assert_eq!(parse_fhir("1970-02"), Ok(31 * 86_400_000));
         assert_eq!(parse_fhir("1970-01-02"), Ok(86_400_000));
         assert_eq!(parse_fhir("1970-01-02T00:00:00Z"), Ok(86_400_000));
+    }
+
+    #[test]
+    fn a_duration_needs_its_unit_and_is_no_time_of_day() {
+        let good =
+            ["250ms", "30s", " 5 min", "5m", "1h30min", "7d"].map(|text| parse_duration(text).map(|it| it.as_millis()));
+        assert_eq!(good, [250, 30_000, 300_000, 300_000, 5_400_000, 604_800_000].map(Some));
+        for bad in ["", "30", "s", "-1s", "1mo", "14:30:00", "14h30", "2026-11-24", "18446744073709551615h"] {
+            assert_eq!(parse_duration(bad), None, "{bad}");
+        }
     }
 }

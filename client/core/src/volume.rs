@@ -160,8 +160,7 @@ impl BlockDevice {
 
     /// Whether the device is mounted, even in another mount namespace. The result is reliable only for root.
     pub fn is_in_use(&self) -> bool {
-        const O_EXCL: i32 = 0o200;
-        let opened = fs::File::options().read(true).custom_flags(O_EXCL).open(self.node());
+        let opened = fs::File::options().read(true).custom_flags(libc::O_EXCL).open(self.node());
         opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ResourceBusy)
     }
 
@@ -245,7 +244,8 @@ impl Mount {
         Self::among(&Self::all(), &resolve(path))
     }
 
-    fn all() -> Vec<Self> {
+    /// Lists the mounts that this process sees.
+    pub fn all() -> Vec<Self> {
         mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default())
     }
 
@@ -281,11 +281,9 @@ fn unescape(field: &str) -> String {
     field.replace("\\040", " ").replace("\\011", "\t").replace("\\012", "\n").replace("\\134", "\\")
 }
 
-/// Formats a device number as `major:minor`, by the layout of `makedev(3)`.
+/// Formats a device number as `major:minor`.
 fn device_number(device: u64) -> String {
-    let major = ((device >> 8) & 0xfff) | ((device >> 32) & 0xffff_f000);
-    let minor = (device & 0xff) | ((device >> 12) & 0xffff_ff00);
-    format!("{major}:{minor}")
+    format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device))
 }
 
 /// Follows the links in the part of `path` that exists.

@@ -219,6 +219,10 @@ pub enum Fault {
     UndoneElsewhere,
     #[error("{}", Phrase("code-WITHDRAWN_HERE"))]
     WithdrawnHere,
+    #[error("{}", Phrase("code-GARBLED"))]
+    Garbled,
+    #[error("{}", Phrase("code-FORMATTED_TEXT"))]
+    FormattedText,
 }
 
 impl Fault {
@@ -357,6 +361,8 @@ impl Fault {
             Self::ErasedElsewhere => code::ERASED_ELSEWHERE,
             Self::UndoneElsewhere => code::UNDONE_ELSEWHERE,
             Self::WithdrawnHere => code::WITHDRAWN_HERE,
+            Self::Garbled => code::GARBLED,
+            Self::FormattedText => code::FORMATTED_TEXT,
             Self::Denied => code::MAY_NOT_WRITE,
         }
     }

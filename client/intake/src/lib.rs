@@ -15,6 +15,7 @@ mod export;
 mod fault;
 pub mod fhir;
 mod folders;
+mod garbled;
 mod inventory;
 mod item;
 mod limits;

@@ -5,7 +5,6 @@
 //! patients, records, bookings a century away) stays in the cluster, so run this only on a cluster without real data.
 
 mod gallery;
-mod histogram;
 
 pub use gallery::Gallery;
 
@@ -16,7 +15,7 @@ use crate::services::{LINEARIZABLE, LOCAL};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
-use histogram::Histogram;
+use hdrhistogram::Histogram;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use serde::Serialize;
@@ -159,7 +158,7 @@ pub struct BenchReport {
 
 /// The statistics of one client.
 struct Counted {
-    histogram: Histogram,
+    histogram: Histogram<u64>,
     errors: u64,
     unknown: u64,
     retried: u64,
@@ -193,14 +192,14 @@ pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a,
             let (stage, kind) = (Arc::clone(&stage), options.kind);
             clients.spawn(async move { work(&cluster, &stage, kind, nth, begin, end).await });
         }
-        let mut all = Counted { histogram: Histogram::new(), errors: 0, unknown: 0, retried: 0, first_error: None };
+        let mut all = Counted { histogram: latencies(), errors: 0, unknown: 0, retried: 0, first_error: None };
         while let Some(counted) = clients.join_next().await {
             // A client panics only on a bug in this module. Its operations are lost, so the report must show an error.
             let Ok(counted) = counted else {
                 all.errors += 1;
                 continue;
             };
-            all.histogram.merge(&counted.histogram);
+            all.histogram += &counted.histogram;
             all.errors += counted.errors;
             all.unknown += counted.unknown;
             all.retried += counted.retried;
@@ -216,13 +215,13 @@ pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a,
             mb_per_second: options
                 .kind
                 .is_of_images()
-                .then(|| all.histogram.count() as f64 * options.image_bytes as f64 / seconds / 1e6),
+                .then(|| all.histogram.len() as f64 * options.image_bytes as f64 / seconds / 1e6),
             seconds,
-            ops: all.histogram.count(),
-            ops_per_second: all.histogram.count() as f64 / seconds,
-            p50: ms(all.histogram.quantile(500)),
-            p99: ms(all.histogram.quantile(990)),
-            p999: ms(all.histogram.quantile(999)),
+            ops: all.histogram.len(),
+            ops_per_second: all.histogram.len() as f64 / seconds,
+            p50: ms(all.histogram.value_at_quantile(0.5)),
+            p99: ms(all.histogram.value_at_quantile(0.99)),
+            p999: ms(all.histogram.value_at_quantile(0.999)),
             max: ms(all.histogram.max()),
             errors: all.errors,
             unknown: all.unknown,
@@ -252,7 +251,7 @@ fn check(options: &BenchOptions) -> Result<(), BenchError> {
 }
 
 async fn work(cluster: &Cluster, stage: &Stage, kind: BenchKind, nth: usize, begin: Instant, end: Instant) -> Counted {
-    let mut counted = Counted { histogram: Histogram::new(), errors: 0, unknown: 0, retried: 0, first_error: None };
+    let mut counted = Counted { histogram: latencies(), errors: 0, unknown: 0, retried: 0, first_error: None };
     loop {
         let started = Instant::now();
         if started >= end {
@@ -268,7 +267,7 @@ async fn work(cluster: &Cluster, stage: &Stage, kind: BenchKind, nth: usize, beg
             Ok(attempts) => {
                 counted.retried += u64::from(attempts > 1);
                 let us = (finished - started).as_micros();
-                counted.histogram.record(u64::try_from(us).unwrap_or(u64::MAX));
+                counted.histogram.saturating_record(u64::try_from(us).unwrap_or(u64::MAX));
             }
             Err(error) => {
                 counted.errors += 1;
@@ -417,6 +416,11 @@ where
 {
     let calls: Vec<Fut> = ids.iter().enumerate().map(|(nth, id)| call(nth, *id)).collect();
     stream::iter(calls).buffer_unordered(PREPARING).try_collect::<()>().await
+}
+
+/// Returns an empty histogram for up to 2^40 microseconds, which is twelve days, with an error below 1 %.
+fn latencies() -> Histogram<u64> {
+    Histogram::new_with_max(1 << 40, 2).expect("the bounds are valid")
 }
 
 #[cfg(test)]

@@ -4,12 +4,22 @@
 use crate::import::guard_cell;
 use crate::words::fold;
 use crate::{Id, readable};
+use csv::{QuoteStyle, WriterBuilder};
 use plantao_proto::public::v1::{self, statistics_cell::What};
 
-/// Quotes one cell on one line, so that no spreadsheet takes it for a formula.
+/// Returns a row without its line end. Every cell is quoted, has one line, and cannot be taken for a formula.
 #[must_use]
-pub fn quoted(cell: &str) -> String {
-    format!("\"{}\"", guard_cell(cell).replace('"', "\"\"").replace(['\n', '\r'], " "))
+pub fn row(cells: &[impl AsRef<str>], separator: u8) -> String {
+    write_row(cells, separator, QuoteStyle::Always)
+}
+
+fn write_row(cells: &[impl AsRef<str>], separator: u8, quotes: QuoteStyle) -> String {
+    let mut line = Vec::new();
+    let mut writer = WriterBuilder::new().delimiter(separator).quote_style(quotes).from_writer(&mut line);
+    let cells = cells.iter().map(|cell| guard_cell(cell.as_ref()).replace(['\n', '\r'], " "));
+    writer.write_record(cells).expect("writing to memory does not fail");
+    drop(writer);
+    String::from_utf8_lossy(line.trim_ascii_end()).into_owned()
 }
 
 /// Returns the counts of one year as CSV. There are no totals, because a total would reveal the cells that the node left out.
@@ -26,7 +36,7 @@ pub fn statistics(year: u32, cells: &[v1::StatisticsCell]) -> String {
         };
         let (unit, ages) = (labelled("unidade", &cell.unit), age_band(&cell.age_band));
         let [year, month, count, patients] = [year, cell.month, cell.count, cell.patients].map(|it| it.to_string());
-        [year, month, quoted(&unit), quoted(&ages), quoted(class), quoted(&what), count, patients]
+        [year, month, unit, ages, class.to_owned(), what, count, patients]
     };
     table(titles, cells.iter().map(row))
 }
@@ -38,7 +48,7 @@ pub fn affected(patients: &[v1::AffectedPatient]) -> String {
         let phones = patient.phones.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ");
         let id = Id::from_wire(&patient.id).map(|id| id.to_string()).unwrap_or_default();
         [&patient.name, &readable::day(&patient.birth_date), &phones, &patient.email, &id, &patient.civil_name]
-            .map(|cell| quoted(cell))
+            .map(String::clone)
     };
     table(["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"], patients.iter().map(row))
 }
@@ -49,8 +59,8 @@ pub fn sort_by_name(patients: &mut [v1::AffectedPatient]) {
 }
 
 fn table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
-    let rows = std::iter::once(titles.map(quoted)).chain(rows);
-    rows.fold("\u{feff}".to_owned(), |table, row| table + &row.join(";") + "\r\n")
+    let rows = std::iter::once(titles.map(str::to_owned)).chain(rows);
+    rows.fold("\u{feff}".to_owned(), |table, row| table + &write_row(&row, b';', QuoteStyle::NonNumeric) + "\r\n")
 }
 
 /// A short name with a digit may look like a date (`mar-1`) or a number (`1e5`). A word in front keeps it text.

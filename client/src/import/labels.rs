@@ -2,8 +2,8 @@
 //! hashes. Labels are prefixed with the source's name, so the labels of two sources never collide.
 
 use crate::id::{Id, LabelKind, id_of};
+use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
-use std::fmt::Write as _;
 
 #[derive(Clone, Default)]
 pub(super) struct Labels {
@@ -50,10 +50,7 @@ pub(super) fn derived(kind: &str, parts: &[&[u8]]) -> String {
 }
 
 pub(super) fn of_digest(kind: &str, digest: &[u8]) -> String {
-    digest.iter().take(16).fold(format!("{kind}#"), |mut label, byte| {
-        let _ = write!(label, "{byte:02x}");
-        label
-    })
+    format!("{kind}#{}", HEXLOWER.encode(&digest[..digest.len().min(16)]))
 }
 
 /// The first `N` bytes of [`digest`], for tables in memory.

@@ -143,7 +143,7 @@ fn check_options(network: &Network) -> Result<(), ImportError> {
 
 /// Whether the export looks complete. A failed export leaves fresh files too, and must not count as a source's sign of life.
 fn is_whole(export: &Export) -> bool {
-    let is_broken = |verdict: &Verdict| matches!(verdict, Verdict::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged));
+    let is_broken = |verdict: &Verdict| matches!(verdict, Verdict::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged | Fault::Garbled));
     Phase::ALL.iter().any(|phase| export.count(*phase) > 0)
         && !export.outlines().iter().any(|outline| is_broken(&outline.verdict))
 }

@@ -416,7 +416,5 @@ fn instant_ms(value: &Value) -> Option<i64> {
 fn without_tags(xhtml: &str) -> String {
     let pieces = xhtml.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
     let text = joined(pieces.map(|piece| piece.trim().to_owned()), " ");
-    [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&amp;", "&")]
-        .into_iter()
-        .fold(text, |text, (entity, character)| text.replace(entity, character))
+    html_escape::decode_html_entities(&text).into_owned()
 }

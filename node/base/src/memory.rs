@@ -3,6 +3,7 @@
 
 use crate::machine::read_proc;
 use plantao_client_core::work::is_inline;
+use procfs_core::{FromRead as _, Meminfo, ProcessCGroup, ProcessCGroups};
 use std::path::Path;
 use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -24,7 +25,7 @@ struct Memory {
 
 /// Scales the size of a cache or a queue to the memory limit, between half of `full` and `full`.
 pub fn scaled(full: u64) -> u64 {
-    static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read(&read_proc).map_or(u64::MAX, |it| it.limit_bytes));
+    static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read().map_or(u64::MAX, |it| it.limit_bytes));
     if is_inline() {
         return full;
     }
@@ -33,13 +34,13 @@ pub fn scaled(full: u64) -> u64 {
 
 /// Returns the memory limit in MiB if it is so low that Linux may kill the node. Always `None` in a simulation.
 pub fn insufficient_limit_mebibytes() -> Option<u64> {
-    let limit_bytes = read(&read_proc).filter(|_| !is_inline())?.limit_bytes;
+    let limit_bytes = read().filter(|_| !is_inline())?.limit_bytes;
     (limit_bytes < LIMIT_BYTES_MIN).then_some(limit_bytes >> 20)
 }
 
 /// Returns the free share of the memory limit, or `None` if the system does not report it.
 pub fn free_percent() -> Option<u64> {
-    let Memory { limit_bytes, free_bytes } = read(&read_proc)?;
+    let Memory { limit_bytes, free_bytes } = read()?;
     free_bytes.saturating_mul(100).checked_div(limit_bytes)
 }
 
@@ -51,37 +52,39 @@ pub fn is_short() -> bool {
     }
     let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
     latest.take_if(|(at, _)| at.elapsed() >= LOOK_EVERY);
-    let look = || (Instant::now(), read(&read_proc).is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
+    let look = || (Instant::now(), read().is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
     latest.get_or_insert_with(look).1
 }
 
 type ReadFile<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-fn read(file: ReadFile<'_>) -> Option<Memory> {
-    let of_machine = file("/proc/meminfo").and_then(|text| {
-        Some(Memory { limit_bytes: field(&text, "MemTotal:")? << 10, free_bytes: field(&text, "MemAvailable:")? << 10 })
-    });
-    let groups = file("/proc/self/cgroup").unwrap_or_default();
-    groups.lines().flat_map(|line| cgroup_limits(file, line)).chain(of_machine).reduce(|one, other| Memory {
+fn read() -> Option<Memory> {
+    let machine = Meminfo::from_file("/proc/meminfo").ok();
+    let machine = machine.and_then(|it| Some(Memory { limit_bytes: it.mem_total, free_bytes: it.mem_available? }));
+    lowest(machine, ProcessCGroups::from_file("/proc/self/cgroup").ok(), &read_proc)
+}
+
+fn lowest(machine: Option<Memory>, groups: Option<ProcessCGroups>, file: ReadFile<'_>) -> Option<Memory> {
+    let limits = groups.into_iter().flatten().flat_map(|group| cgroup_limits(file, &group));
+    limits.chain(machine).reduce(|one, other| Memory {
         limit_bytes: one.limit_bytes.min(other.limit_bytes),
         free_bytes: one.free_bytes.min(other.free_bytes),
     })
 }
 
-/// Returns the limits of the cgroup in one line of `/proc/self/cgroup` and of its ancestors, for cgroup v1 or v2.
-fn cgroup_limits(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
-    let (root, path, limits, used): (_, _, &[&str], _) =
-        match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
-            Some(("", path)) => ("/sys/fs/cgroup", path, &["memory.max", "memory.high"], "anon "),
-            Some(("memory", path)) => ("/sys/fs/cgroup/memory", path, &["memory.limit_in_bytes"], "total_rss "),
-            _ => return Vec::new(),
-        };
+/// Returns the limits of a cgroup and of its ancestors, for cgroup v1 or v2.
+fn cgroup_limits(file: ReadFile<'_>, group: &ProcessCGroup) -> Vec<Memory> {
+    let (root, limits, used): (_, &[&str], _) = match &group.controllers[..] {
+        [] => ("/sys/fs/cgroup", &["memory.max", "memory.high"], "anon "),
+        [only] if only == "memory" => ("/sys/fs/cgroup/memory", &["memory.limit_in_bytes"], "total_rss "),
+        _ => return Vec::new(),
+    };
     let of_group = |group: &Path| {
         let text = |name: &str| file(&format!("{root}{}", group.join(name).display()));
         let limit_bytes: u64 = limits.iter().filter_map(|limit| text(limit)?.trim().parse().ok()).min()?;
         Some(Memory { limit_bytes, free_bytes: limit_bytes.saturating_sub(field(&text("memory.stat")?, used)?) })
     };
-    Path::new(path).ancestors().filter_map(of_group).collect()
+    Path::new(&group.pathname).ancestors().filter_map(of_group).collect()
 }
 
 fn field(text: &str, name: &str) -> Option<u64> {
@@ -94,16 +97,16 @@ mod tests {
 
     fn with(files: &[(&str, &str)]) -> Option<[u64; 2]> {
         let file = |path: &str| files.iter().find(|(name, _)| *name == path).map(|(_, text)| (*text).to_owned());
-        read(&file).map(|memory| [memory.limit_bytes, memory.free_bytes])
+        let groups = ProcessCGroups::from_read(file("/proc/self/cgroup").unwrap_or_default().as_bytes()).ok();
+        let machine = Memory { limit_bytes: 4_096, free_bytes: 2_048 };
+        lowest(Some(machine), groups, &file).map(|memory| [memory.limit_bytes, memory.free_bytes])
     }
 
     #[test]
     fn the_lowest_limit_of_the_server_and_its_cgroups_applies() {
-        let machine = ("/proc/meminfo", "MemTotal:    4 kB\nMemFree: 1 kB\nMemAvailable:     2 kB\n");
-        assert_eq!(with(&[machine]), Some([4_096, 2_048]));
-        assert_eq!(with(&[("/proc/meminfo", "garbage"), ("/proc/self/cgroup", "::")]), None);
+        assert!(read().is_some_and(|own| own.limit_bytes >= LIMIT_BYTES_MIN && own.free_bytes <= own.limit_bytes));
+        assert_eq!(with(&[("/proc/self/cgroup", "::")]), Some([4_096, 2_048]));
         let service = [
-            machine,
             ("/proc/self/cgroup", "0::/system.slice/plantaod.service\n"),
             ("/sys/fs/cgroup/system.slice/plantaod.service/memory.max", "max\n"),
             ("/sys/fs/cgroup/system.slice/memory.max", "3000\n"),
@@ -114,7 +117,6 @@ mod tests {
         assert_eq!(with(&[&service[..], &high].concat()), Some([2_000, 1_900]));
         // A container sees its own cgroup at the root, whatever its name is.
         let container = [
-            machine,
             ("/proc/self/cgroup", "5:pids:/\n4:memory:/docker/a1\n"),
             ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "1000\n"),
             ("/sys/fs/cgroup/memory/memory.stat", "rss 1\ntotal_rss 900\n"),

@@ -6,8 +6,8 @@ use plantao_domain::Command;
 /// The tests of the domain fail until a command has a line in this file.
 pub(crate) fn sample_commands() -> impl Iterator<Item = Command> {
     let golden = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../domain/tests/released.golden"));
-    golden.lines().filter_map(|line| line.strip_prefix("command ")).map(|hex| {
-        let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
-        minicbor::decode(&Vec::from_iter(bytes)).unwrap()
-    })
+    golden
+        .lines()
+        .filter_map(|line| line.strip_prefix("command "))
+        .map(|hex| minicbor::decode(&data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap()).unwrap())
 }

@@ -107,9 +107,7 @@ fn users() -> String {
 
 /// Quotes a path for a shell.
 pub(super) fn quoted(path: &Path) -> String {
-    let text = path.display().to_string();
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-+:@%".contains(&byte);
-    if text.bytes().all(plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+    plantao_client::shell::shell_word(&path.to_string_lossy())
 }
 
 /// Returns the uid that would own a new file in `directory`. A container or a network disk may map root to another user.
@@ -312,7 +310,7 @@ mod tests {
         assert_eq!((unknown.to_string(), unknown.pair()), ("user 10001".into(), "10001:10002".into()));
         assert_eq!(User::find(5, 5, USERS).name, None, "no name for a shell");
         assert_eq!(quoted(Path::new("/var/lib/plantao")), "/var/lib/plantao");
-        assert_eq!(quoted(Path::new("/a b/it's")), r"'/a b/it'\''s'");
+        assert_eq!(quoted(Path::new("/a b/it's")), r#""/a b/it's""#);
     }
 
     #[test]

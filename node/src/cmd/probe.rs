@@ -3,11 +3,11 @@
 
 use super::ConfigArguments;
 use anyhow::{Context, bail, ensure};
+use plantao_client::transport::http;
 use plantao_message::{Phrase, text};
 use plantao_node_data::metrics::RAFT_LEADER_KNOWN;
-use std::io::{Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::time::Duration;
 
 /// The timeout for the whole response. A value below the defaults of Docker and Kubernetes would be too short for a loaded
 /// server.
@@ -44,31 +44,18 @@ fn reachable(listen: SocketAddr) -> SocketAddr {
     if listen.ip().is_unspecified() { SocketAddr::new(loopback, listen.port()) } else { listen }
 }
 
-fn ask(address: SocketAddr) -> anyhow::Result<String> {
-    let until = Instant::now() + ANSWER_TIME_MAX;
-    let mut stream = TcpStream::connect_timeout(&address, ANSWER_TIME_MAX)
-        .with_context(|| format!("nothing answers on {address}"))?;
-    let request = format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    stream.set_write_timeout(Some(ANSWER_TIME_MAX)).context(Phrase("server-time-limit-cannot-set"))?;
-    stream.write_all(request.as_bytes()).context(Phrase("server-request-cannot-sent"))?;
-    let (mut answer, mut piece) = (Vec::new(), [0; 16 * 1024]);
-    loop {
-        let left = until.saturating_duration_since(Instant::now());
-        ensure!(
-            !left.is_zero(),
-            text!("server-no-complete-answer-within", answer_time_max = format!("{ANSWER_TIME_MAX:?}"))
-        );
-        stream.set_read_timeout(Some(left)).context(Phrase("server-time-limit-cannot-set"))?;
-        let count = stream.read(&mut piece).context(Phrase("server-answer-cannot-read"))?;
-        if count == 0 {
-            break;
-        }
-        answer.extend_from_slice(&piece[..count]);
+#[tokio::main(flavor = "current_thread")]
+async fn ask(address: SocketAddr) -> anyhow::Result<String> {
+    let url = format!("http://{address}/metrics");
+    let mut response =
+        http::get_directly(&url, ANSWER_TIME_MAX).await.with_context(|| text!("server-nothing-answers-on", address))?;
+    ensure!(response.status() == 200, text!("server-service-on-not-healthy-node", address));
+    let mut answer = Vec::new();
+    while let Some(piece) = response.chunk().await.context(Phrase("server-answer-cannot-read"))? {
+        answer.extend_from_slice(&piece);
         ensure!(answer.len() <= ANSWER_BYTES_MAX, Phrase("server-answer-longer-than-of-node"));
     }
-    let answer = String::from_utf8_lossy(&answer).into_owned();
-    ensure!(answer.starts_with("HTTP/1.1 200 "), text!("server-service-on-not-healthy-node", address));
-    Ok(answer)
+    Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
 fn knows_a_leader(answer: &str) -> bool {
@@ -79,6 +66,7 @@ fn knows_a_leader(answer: &str) -> bool {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
+    use std::io::{Read, Write};
     use std::net::TcpListener;
 
     /// Starts a server that accepts one connection, reads the request, and responds with `bytes`.

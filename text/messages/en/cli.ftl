@@ -178,7 +178,7 @@ cli-held-on = taken on { $day } from { $from } to { $to } (appointment { $holder
 cli-copies =
     images on { $node } ({ $medium }): { $received } of { $expected } chunks · { HAS($missing) ->
         [no] complete
-       *[yes] lacks { $missing }, { HAS($missing_ms) ->
+       *[yes] lacks { SIZE($missing) }, { HAS($missing_ms) ->
                 [yes] about { SPAN($missing_ms) }
                *[no] time left unknown
             }

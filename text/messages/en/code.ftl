@@ -1990,3 +1990,11 @@ code-IN_OTHER_UNIT = another unit has a booking with this id and patient, which 
 code-UNKNOWN_ZONE = the event's time zone is not known, and the calendar does not define it
     .fix = export the calendar with a usual time zone, such as America/Sao_Paulo, or in UTC
     .why = with a guessed zone, the patient would come at the wrong hour.
+
+code-GARBLED = the accents would be garbled, as "João" becomes "JoÆo", so nothing of this file is imported
+    .fix = open the original spreadsheet and save it as CSV UTF-8, or export the file again as UTF-8; if the file's own name is garbled, unpack the ZIP archive, correct the names and import the folder
+    .why = the file was saved as CSV (MS-DOS) or CSV (Macintosh), or mixes encodings. Saving a copy whose accents already look wrong does not repair them.
+
+code-FORMATTED_TEXT = this text would say something else without its formatting
+    .fix = write the text without formatting in the file of refused rows, and import that file
+    .why = a chart stores plain text. This RTF or HTML has struck-out words or an exponent, or encodes its characters in a way that the import does not read.

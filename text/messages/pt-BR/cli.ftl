@@ -215,7 +215,7 @@ cli-held-on = ocupado em { $day }, das { $from } às { $to } (agendamento { $hol
 cli-copies =
     Imagens em { $node } ({ $medium }): { $received } de { $expected } blocos · { HAS($missing) ->
         [no] completo
-       *[yes] faltam { $missing }, { HAS($missing_ms) ->
+       *[yes] faltam { SIZE($missing) }, { HAS($missing_ms) ->
                 [yes] cerca de { SPAN($missing_ms) }
                *[no] sem previsão
             }

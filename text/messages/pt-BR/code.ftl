@@ -2031,3 +2031,11 @@ code-IN_OTHER_UNIT = outra unidade tem um agendamento com este código e este pa
 code-UNKNOWN_ZONE = o fuso horário do evento não é conhecido, e o calendário não o define
     .fix = exporte o calendário com um fuso comum, como America/Sao_Paulo, ou em UTC
     .why = com um fuso adivinhado, o paciente viria na hora errada.
+
+code-GARBLED = os acentos ficariam trocados ("João" viraria "JoÆo"), por isso nada deste arquivo é importado
+    .fix = abra a planilha original e salve como CSV UTF-8, ou exporte o arquivo de novo em UTF-8; se o erro está no nome do arquivo, extraia o ZIP, corrija os nomes e importe a pasta
+    .why = o arquivo foi salvo como CSV (MS-DOS) ou CSV (Macintosh), ou mistura codificações. Salvar de novo uma cópia em que os acentos já aparecem errados não os corrige.
+
+code-FORMATTED_TEXT = sem a formatação, este texto diria outra coisa
+    .fix = escreva o texto sem formatação no arquivo de linhas recusadas e importe esse arquivo
+    .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou um expoente, ou codifica os caracteres de um modo que a importação não lê.

@@ -12,7 +12,7 @@ use crate::when;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use jiff::civil::{Date, Time};
-use plantao_client::desk::sheets::quoted;
+use plantao_client::desk::sheets;
 use plantao_client::identity::Kind;
 use plantao_client::readable::access::{COLUMNS, deed, done_ms, row, who};
 use plantao_client::services::LINEARIZABLE;
@@ -78,7 +78,7 @@ pub(super) async fn export(visit: StaffRequest) -> Answer {
         .into_iter()
         .chain(accesses.iter().map(|access| row(access, &visit.zone)))
         .chain(gaps.into_iter().map(warning))
-        .map(|row| row.map(|text| quoted(&text)).join(";") + "\r\n");
+        .map(|row| sheets::row(&row, b';') + "\r\n");
     let headers = [("content-type", "text/csv; charset=utf-8"), ("content-disposition", "attachment")];
     Ok((headers, ["\u{feff}".to_owned()].into_iter().chain(lines).collect::<String>()).into_response())
 }

@@ -4,7 +4,6 @@
 //! The command keeps no state: a second run asks the node again which chunks are missing.
 
 use super::Archives;
-use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
@@ -13,6 +12,7 @@ use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
 use plantao_client::archive::{self, Files as _, Place, Survey, chunk_path};
+use plantao_client::shell::shell_word;
 use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
 use plantao_text::{Lang, say};

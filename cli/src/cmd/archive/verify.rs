@@ -6,13 +6,13 @@
 use super::holding::{self, RestorableTimeline, summaries};
 use super::view::{Reader, periods};
 use super::{PlaceArgs, naming, record};
-use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::archive::{self, History, Label, Place, Recheck, Undecided, Unfit, Verification};
+use plantao_client::shell::shell_word;
 use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::CopyEvent;
 use plantao_text::{Lang, say};

@@ -1,12 +1,12 @@
 //! Archives and copies as tables and as JSON.
 
 use super::naming;
-use crate::escape::shell_word;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{Zone, rfc3339, rfc3339_if_set};
 use plantao_client::archive::Progress;
+use plantao_client::shell::shell_word;
 use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
 use plantao_text::{Lang, say, size, span};

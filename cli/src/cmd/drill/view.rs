@@ -1,9 +1,9 @@
 //! Drills as tables and as JSON.
 
 use crate::cmd::archive::view::Reader;
-use crate::escape::shell_word;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339;
+use plantao_client::shell::shell_word;
 use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, DrillVerdict};
 use plantao_text::{Lang, say, span};

@@ -1,6 +1,6 @@
 //! Prefixes for suggested commands. They keep this run's certificate and context, so that the commands work when pasted.
 
-use crate::escape::shell_word;
+use plantao_client::shell::shell_word;
 
 /// The global options that select the cluster and the identity. Each takes a value.
 const CONNECTING: [&str; 9] =

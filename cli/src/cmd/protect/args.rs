@@ -1,6 +1,7 @@
 //! The command line of `plantao computer`. Invalid values are refused here, before any request to the cluster.
 
 use crate::when;
+use bytesize::{ParseOptions, UnitSystem};
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_message::Phrase;
 
@@ -136,19 +137,7 @@ fn name(text: &str) -> Result<String, &'static str> {
 }
 
 fn quota_bytes(text: &str) -> Result<u64, &'static str> {
-    let (number, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
-    let unit_bytes: Option<u64> = match unit.trim_start().to_ascii_lowercase().as_str() {
-        "" | "b" => Some(1),
-        "k" | "kib" => Some(1 << 10),
-        "m" | "mib" => Some(1 << 20),
-        "g" | "gib" => Some(1 << 30),
-        "t" | "tib" => Some(1 << 40),
-        "mb" => Some(1_000_000),
-        "gb" => Some(1_000_000_000),
-        "tb" => Some(1_000_000_000_000),
-        _ => None,
-    };
-    let bytes = unit_bytes.and_then(|unit_bytes| unit_bytes.checked_mul(number.parse().ok()?));
+    let bytes = ParseOptions::default().short_units(UnitSystem::Iec).parse(text).ok().map(|size| size.as_u64());
     bytes.filter(|bytes| *bytes >= QUOTA_BYTES_MIN).ok_or(Phrase("cli-size-of-at-least-1mib").local())
 }
 
@@ -173,7 +162,7 @@ mod tests {
     fn sizes_and_durations_must_be_within_the_cluster_limits() {
         let sizes = ["1MiB", "100 GiB", "2t", "5GB", "2097152"].map(|text| quota_bytes(text).ok());
         assert_eq!(sizes, [1 << 20, 100 << 30, 2 << 40, 5_000_000_000, 2 << 20].map(Some));
-        for text in ["", "100", "GiB", "1.5GiB", "-1GiB", "1MB", "99999999999TiB"] {
+        for text in ["", "100", "GiB", "1,5GiB", "-1GiB", "1MB", "99999999999TiB"] {
             assert!(quota_bytes(text).is_err(), "{text}");
         }
         assert_eq!(["0", "6h", "367d", "6"].map(|text| every_ms(text).ok()), [Some(0), Some(6 * HOUR_MS), None, None]);

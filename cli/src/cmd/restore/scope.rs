@@ -1,13 +1,13 @@
 //! The scope of an undo, as people type it on the command line.
 
 use crate::cluster::ClusterCalls;
-use crate::escape::shell_word;
 use crate::failure::Failure;
 use crate::ids;
 use crate::options::Global;
 use crate::when::Zone;
 use clap::{Args, ValueEnum};
 use plantao_client::id::{Id, LabelKind};
+use plantao_client::shell::shell_word;
 use plantao_message::Phrase;
 use plantao_proto::public::v1::{DescribeRestoreScopeRequest, Module, RestoreScope};
 
@@ -164,6 +164,7 @@ mod tests {
     fn a_value_stays_one_word_in_a_shell() {
         assert_eq!(shell_word("2026-12-22"), "2026-12-22");
         assert_eq!(shell_word("22/12/2026 17:55"), "'22/12/2026 17:55'");
-        assert_eq!(shell_word("a'; reboot"), r"'a'\''; reboot'");
+        assert_eq!(shell_word("$(reboot)"), "'$(reboot)'");
+        assert_eq!(shell_word("a'; reboot"), r#""a'; reboot""#);
     }
 }

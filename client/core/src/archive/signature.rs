@@ -1,6 +1,6 @@
 //! Ed25519 signatures in the forms that `openssl pkeyutl` reads.
 
-use data_encoding::{BASE64, HEXLOWER};
+use data_encoding::HEXLOWER;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use std::fmt;
 
@@ -48,8 +48,7 @@ impl PublicKey {
 
     /// The content of a `.pub` file.
     pub fn pem(&self) -> String {
-        let encoded = BASE64.encode(&[SPKI_PREFIX.as_slice(), &self.0].concat());
-        format!("-----BEGIN PUBLIC KEY-----\n{encoded}\n-----END PUBLIC KEY-----\n")
+        crate::files::pem("PUBLIC KEY", &[SPKI_PREFIX.as_slice(), &self.0].concat())
     }
 }
 

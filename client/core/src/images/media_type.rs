@@ -1,11 +1,10 @@
 //! Maps between media types, leading bytes, names and file extensions, to fill in what a caller left out. The node
 //! makes the final decision about an image's type.
 
-use super::signatures::{is_bmp, is_dicom_without_preamble, is_tiff};
+use plantao_client_formats::signatures::image_type;
 use plantao_proto::public::v1::MediaType;
 
-/// This many leading bytes of a file suffice to detect any supported type.
-pub const HEAD_BYTES: usize = 132;
+pub use plantao_client_formats::signatures::HEAD_BYTES;
 
 /// The image types that a cluster accepts.
 const MEDIA_TYPES: [MediaType; 7] = [
@@ -20,28 +19,7 @@ const MEDIA_TYPES: [MediaType; 7] = [
 
 /// Detects the type from the first [`HEAD_BYTES`] of a file. Returns `None` if the file is not a supported image.
 pub fn guess(head: &[u8]) -> Option<MediaType> {
-    let at = |from: usize, wanted: &[u8]| head.get(from..).is_some_and(|rest| rest.starts_with(wanted));
-    let brands: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
-    // DICOM is tested first, because its preamble may look like the start of another format.
-    if at(128, b"DICM") {
-        Some(MediaType::Dicom)
-    } else if at(0, b"\xff\xd8\xff") {
-        Some(MediaType::Jpeg)
-    } else if at(0, b"\x89PNG\r\n\x1a\n") {
-        Some(MediaType::Png)
-    } else if at(0, b"RIFF") && at(8, b"WEBP") {
-        Some(MediaType::Webp)
-    } else if at(4, b"ftyp") && brands.iter().any(|brand| at(8, brand)) {
-        Some(MediaType::Heic)
-    } else if is_tiff(head) {
-        Some(MediaType::Tiff)
-    } else if is_bmp(head) {
-        Some(MediaType::Bmp)
-    } else if is_dicom_without_preamble(head) {
-        Some(MediaType::Dicom)
-    } else {
-        None
-    }
+    named(image_type(head)?)
 }
 
 /// Returns the MIME type, such as `image/jpeg`, or an empty string if the type is unspecified.

@@ -17,7 +17,6 @@ mod media_type;
 mod outcome;
 mod put;
 mod read;
-mod signatures;
 mod source;
 mod teller;
 mod uploader;

@@ -14,7 +14,7 @@
 //! BigTIFF, compressed bitmaps and a deflated DICOM file are not judged.
 
 use super::{HEAD_BYTES, ImageSource, guess};
-use plantao_client_dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
+use plantao_client_formats::dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
 use plantao_proto::public::v1::MediaType;
 use std::io;
 

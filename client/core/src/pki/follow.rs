@@ -6,7 +6,6 @@
 use super::{BUNDLE_BYTES_MAX, Error, KeyRequest};
 use crate::files::{self, Readers};
 use crate::transport::{Credentials, CredentialsError, CredentialsPaths, Fingerprint};
-use data_encoding::BASE64;
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -85,10 +84,8 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
     files::read(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
 }
 
-/// Encodes a certificate as PEM. 48 bytes make one line of 64 characters.
 fn pem(der: &[u8]) -> String {
-    let lines: String = der.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
-    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
+    crate::files::pem("CERTIFICATE", der)
 }
 
 #[cfg(test)]

@@ -52,6 +52,7 @@ use crate::files::{self, Readers};
 use crate::identity::{Identity, Kind, Scope, Slug};
 use crate::transport::marks::{DESCRIPTION, Marks};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
+use data_encoding::HEXLOWER;
 use index::Index;
 use rcgen::string::Ia5String;
 use rcgen::{
@@ -531,7 +532,7 @@ impl Authority {
         Ok(SignedLeaf {
             certificate_pem: certificate.pem(),
             key_pem: Zeroizing::new(key.serialize_pem()),
-            serial: hexadecimal(&serial),
+            serial: HEXLOWER.encode(&serial),
             fingerprint: Fingerprint::of(certificate.der()),
         })
     }
@@ -672,14 +673,6 @@ fn serial() -> Result<[u8; 16], Error> {
     getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
     bytes[0] = (bytes[0] & 0x7f) | 0x40;
     Ok(bytes)
-}
-
-fn hexadecimal(bytes: &[u8]) -> String {
-    use fmt::Write as _;
-    bytes.iter().fold(String::with_capacity(bytes.len() * 2), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }
 
 fn seconds(duration: Duration) -> i64 {

@@ -3,14 +3,13 @@
 
 use super::Issued;
 use super::index::IssuedRecord;
-use super::{
-    Authority, BUNDLE_BYTES_MAX, Error, Request, SubjectName, Terms, Unwritten, hexadecimal, params_of, serial,
-};
+use super::{Authority, BUNDLE_BYTES_MAX, Error, Request, SubjectName, Terms, Unwritten, params_of, serial};
 use crate::files::{self};
 use crate::identity::Identity;
 use crate::identity::Slug;
 use crate::transport::CredentialsPaths;
 use crate::transport::{Credentials, Fingerprint, Leaf, unix_seconds};
+use data_encoding::HEXLOWER;
 use rcgen::string::Ia5String;
 use rcgen::{
     CertificateParams, CertificateSigningRequestParams, DistinguishedName, KeyPair, PublicKeyData as _, SanType,
@@ -151,7 +150,7 @@ impl Authority {
         let number = serial()?;
         asked.params = params_of(&leaf, &wanted.terms.marks, &number)?;
         let certificate = asked.signed_by(self.issuer()?).map_err(Error::Sign)?;
-        let record = self.record(wanted, &leaf, hexadecimal(&number), Fingerprint::of(certificate.der()));
+        let record = self.record(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of(certificate.der()));
         self.note(&record, now)?;
         Ok(Answered { record, certificate_pem: certificate.pem() })
     }

@@ -7,6 +7,7 @@ use super::{
     Authority, BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, Error, date, files, lock, roots_of, seconds, signing_root,
 };
 use crate::transport::{Fingerprint, unix_seconds};
+use data_encoding::HEXLOWER_PERMISSIVE;
 use plantao_message::Phrase;
 use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
 use serde::{Deserialize, Serialize};
@@ -217,7 +218,5 @@ fn find(issued: &[IssuedRecord], cluster: &str, whom: &str, now: i64) -> Result<
 }
 
 fn bytes_of(hexadecimal: &str) -> Option<Vec<u8>> {
-    let digits: Vec<u8> =
-        hexadecimal.chars().map(|digit| u8::try_from(digit.to_digit(16)?).ok()).collect::<Option<_>>()?;
-    digits.len().is_multiple_of(2).then(|| digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect())
+    HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()
 }

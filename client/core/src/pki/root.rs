@@ -1,10 +1,11 @@
 //! Roots: their certificates in a bundle, and their keys in the authority's directory.
 
 use super::vault::{self, Passphrase};
-use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, hexadecimal, seconds, serial};
+use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, seconds, serial};
 use crate::files::{self, Readers};
 use crate::identity::Slug;
 use crate::transport::{Fingerprint, unix_seconds};
+use data_encoding::HEXLOWER;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose,
     SerialNumber,
@@ -63,7 +64,7 @@ pub(super) fn make_root(
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::OrganizationName, "Plantao");
     // The name includes a part of the serial number, so that two roots of one cluster have different names.
-    let tag: String = hexadecimal(&serial).chars().take(8).collect();
+    let tag: String = HEXLOWER.encode(&serial).chars().take(8).collect();
     params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
     let key = KeyPair::generate().map_err(Error::Sign)?;
     let certificate = params.self_signed(&key).map_err(Error::Sign)?;

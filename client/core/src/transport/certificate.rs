@@ -2,6 +2,7 @@
 
 use super::marks::{DESCRIPTION, Marks};
 use crate::identity::{Identity, ParseIdentityError};
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use plantao_message::Phrase;
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -59,21 +60,14 @@ impl FromStr for Fingerprint {
     type Err = ParseFingerprintError;
 
     fn from_str(text: &str) -> Result<Self, ParseFingerprintError> {
-        let mut digits = text.chars().map(|digit| digit.to_digit(16).and_then(|digit| u8::try_from(digit).ok()));
-        let mut bytes = [0; 32];
-        for byte in &mut bytes {
-            let (Some(Some(high)), Some(Some(low))) = (digits.next(), digits.next()) else {
-                return Err(ParseFingerprintError);
-            };
-            *byte = high << 4 | low;
-        }
-        if digits.next().is_some() { Err(ParseFingerprintError) } else { Ok(Self(bytes)) }
+        let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).map_err(|_| ParseFingerprintError)?;
+        bytes.try_into().map(Self).map_err(|_| ParseFingerprintError)
     }
 }
 
 impl fmt::Display for Fingerprint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        HEXLOWER.encode_write(&self.0, f)
     }
 }
 

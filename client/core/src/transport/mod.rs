@@ -17,6 +17,7 @@ mod distrust;
 mod door;
 mod gather;
 mod guard;
+pub mod http;
 mod line;
 pub(crate) mod marks;
 pub mod names;

@@ -9,6 +9,7 @@
 //! is good: without a list nothing is revoked. Nothing here reads a file or decides when a list replaces another.
 
 use super::provider;
+use data_encoding::HEXLOWER;
 use plantao_message::{Phrase, text};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer};
@@ -86,11 +87,7 @@ impl CertificateId {
 
     /// The serial number in lowercase hexadecimal, as lists of certificates show it.
     pub fn serial(&self) -> String {
-        use fmt::Write as _;
-        self.serial.iter().fold(String::new(), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
+        HEXLOWER.encode(&self.serial)
     }
 }
 

@@ -7,7 +7,7 @@ use crate::limits::Limits;
 use crate::table::{self, Rows, Table, Workbook};
 use crate::text::Decoded;
 use std::cell::Cell;
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
 pub(super) struct Part {
     pub(super) source: Option<Source>,
@@ -77,8 +77,8 @@ pub(super) struct Opener<'a> {
 }
 
 impl<'a> Opener<'a> {
-    pub(super) fn text(self, source: &Source) -> io::Result<Box<dyn BufRead + 'a>> {
-        Ok(Box::new(Decoded::new(Metered { inner: source.stream()?, meter: self.meter })))
+    pub(super) fn text(self, source: &Source) -> io::Result<Decoded<Box<dyn Read + 'a>>> {
+        Ok(Decoded::new(Box::new(Metered { inner: source.stream()?, meter: self.meter })))
     }
 
     pub(super) fn workbook(self, source: &Source) -> io::Result<Workbook<BufReader<Metered<'a, Window>>>> {

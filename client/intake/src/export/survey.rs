@@ -15,7 +15,7 @@ use crate::inventory::{Found, Inventory, UniqueNames, ancestors};
 use crate::item::{Entry, Phase, Who};
 use crate::outline::{Format, Outline, TableKind, Verdict};
 use crate::recognise::{Shape, layouts, names};
-use crate::{LINE_BYTES_MAX, fhir, text, values};
+use crate::{LINE_BYTES_MAX, fhir, garbled, text, values};
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 
@@ -92,6 +92,11 @@ impl Parts<'_> {
             Shape::Text | Shape::Unknown if !has_table => (standard.is_some() && !has_columns) || mentions_fhir(file),
             _ => false,
         };
+        if (may_be_fhir || file.shape == Shape::Calendar)
+            && let Some(line) = self.garbled_line(file)
+        {
+            return self.push_verdict(file, Verdict::Unread(Fault::Garbled.into(), line));
+        }
         if may_be_fhir && self.push_fhir(file, standard) {
             return;
         }
@@ -123,6 +128,11 @@ impl Parts<'_> {
             Shape::Json | Shape::Program => self.push_verdict(file, unread(Fault::UnknownFormat)),
             Shape::Text | Shape::Workbook | Shape::Document(_) | Shape::Unknown => self.push_document(file, sheets),
         }
+    }
+
+    /// An error is ignored here, because it occurs again when the file is read.
+    fn garbled_line(&self, file: &Found) -> Option<u32> {
+        self.opener.text(file.source.as_ref()?).and_then(garbled::first_line).ok()?
     }
 
     /// Returns whether a part was added, which is the case if the file is FHIR or could not be read.

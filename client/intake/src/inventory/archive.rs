@@ -3,10 +3,11 @@
 
 use super::source::{Source, fault_of, from_zip};
 use crate::fault::Fault;
+use crate::garbled;
 use crate::limits::Limits;
 use crate::recognise::{Shape, names};
-use crate::text;
 use flate2::read::MultiGzDecoder;
+use oem_cp::code_table::DECODING_TABLE_CP850;
 use std::io::{self, BufReader, Read};
 use std::sync::Arc;
 use zip::SUPPORTED_COMPRESSION_METHODS;
@@ -72,7 +73,15 @@ fn end_of(entry: &OwnedZipFileEntry) -> u64 {
 
 impl Member {
     fn new(archive: &Arc<Source>, entry: OwnedZipFileEntry, limits: &Limits) -> Self {
-        let written = str::from_utf8(entry.name_raw()).map_or_else(|_| text::from_dos(entry.name_raw()), str::to_owned);
+        // Windows in Brazil writes names in code page 850. The library reads 437, which has no "ã".
+        let (written, is_garbled) = match str::from_utf8(entry.name_raw()) {
+            Ok(name) => (name.to_owned(), false),
+            Err(_) => {
+                let name = oem_cp::decode_string_complete_table(entry.name_raw(), &DECODING_TABLE_CP850);
+                let is_garbled = garbled::is_garbled(&name);
+                (name, is_garbled)
+            }
+        };
         let written = written.replace('\\', "/");
         let components: Vec<&str> = written.split('/').filter(|component| !matches!(*component, "" | ".")).collect();
         let source = if names::is_absolute(&written) || components.contains(&"..") || entry.is_symlink() {
@@ -81,6 +90,8 @@ impl Member {
             Err(Shape::Ignored(Fault::NoClinicalData))
         } else if components.len() > limits.depth_max {
             Err(Shape::Refused(Fault::TooLarge))
+        } else if is_garbled {
+            Err(Shape::Refused(Fault::Garbled))
         } else if entry.encrypted() {
             Err(Shape::Refused(Fault::Encrypted))
         } else if !SUPPORTED_COMPRESSION_METHODS.contains(&entry.compression()) {

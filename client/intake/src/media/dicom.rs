@@ -9,7 +9,7 @@ use crate::values::{self, DateOrder};
 use encoding_rs::WINDOWS_1252;
 use flate2::bufread::DeflateDecoder;
 use jiff::civil::{Date, Time};
-use plantao_client_dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH, read_array};
+use plantao_client_formats::dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH, read_array};
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Cursor, Read};
 

@@ -2,20 +2,16 @@
 
 pub(crate) mod layouts;
 pub(crate) mod names;
-// Reuses the node's signature checks for TIFF, BMP and DICOM. Depending on their crate would pull a network stack into this one.
-#[path = "../../../core/src/images/signatures.rs"]
-mod signatures;
 mod text;
 
 pub(crate) use text::is_bookkeeping;
 
 use crate::fault::Fault;
 use crate::outline::Format;
+use plantao_client_formats::signatures;
 
 /// The number of leading bytes that are examined.
 pub(crate) const SAMPLE_BYTES: u64 = 16 << 10;
-/// The number of leading bytes that a node examines.
-const HEAD_BYTES: usize = 132;
 
 /// The SOP class of a CD's index, which identifies the index under any file name.
 const DICOMDIR_CLASS: &[u8] = b"1.2.840.10008.1.3.10";
@@ -89,25 +85,17 @@ pub(crate) fn office_shape(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<Sh
     }
 }
 
-/// Detects images. Agrees with the client library's `images::guess` on which formats a node accepts.
 fn picture(head: &[u8]) -> Option<Shape> {
-    const HEIC_BRANDS: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
     const OTHER_IMAGES: [&[u8]; 5] = [b"GIF87a", b"GIF89a", b"8BPS\0", b"\0\0\0\x0cjP  ", b"\0\0\0\x0cJXL "];
-    let has_brand = |brands: &[&[u8]]| at(head, 4, b"ftyp") && brands.iter().any(|brand| at(head, 8, brand));
-    // DICOM comes first, because its preamble may be the beginning of another file.
-    if at(head, 128, b"DICM") || signatures::is_dicom_without_preamble(head) {
-        let is_index = contains(&head[..head.len().min(256)], DICOMDIR_CLASS);
-        return Some(if is_index { Shape::DicomDirectory } else { Shape::Dicom });
+    let is_other = begins(head, &OTHER_IMAGES) || at(head, 4, b"ftypavif") || at(head, 4, b"ftypavis");
+    match signatures::image_type(head) {
+        Some(signatures::DICOM) if contains(&head[..head.len().min(256)], DICOMDIR_CLASS) => {
+            Some(Shape::DicomDirectory)
+        }
+        Some(signatures::DICOM) => Some(Shape::Dicom),
+        Some(_) => Some(Shape::Image),
+        None => is_other.then_some(Shape::Refused(Fault::ImageFormat)),
     }
-    let is_image = begins(head, &[b"\xff\xd8\xff", b"\x89PNG\r\n\x1a\n"])
-        || (at(head, 0, b"RIFF") && at(head, 8, b"WEBP"))
-        || has_brand(&HEIC_BRANDS)
-        || signatures::is_tiff(head)
-        || signatures::is_bmp(head);
-    if is_image {
-        return Some(Shape::Image);
-    }
-    (begins(head, &OTHER_IMAGES) || has_brand(&[b"avif", b"avis"])).then_some(Shape::Refused(Fault::ImageFormat))
 }
 
 fn binary(head: &[u8]) -> Option<Shape> {

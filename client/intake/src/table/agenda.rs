@@ -90,7 +90,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     (fields.who, fields.visit) =
         (who.clone().filter(|_| event.is_none()), Some(VisitAt { unit: booking.unit.clone() }));
     // Reception reads bookings, so a clinical text goes into the chart instead.
-    let mut visit = if who.is_some() { Visit::take_text(fields) } else { Visit::default() };
+    let mut visit = if who.is_some() { Visit::take_text(fields)? } else { Visit::default() };
     let has_text = visit.has_content();
     (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
     let objection = who.as_ref().and_then(|who| consent::take(fields, who));

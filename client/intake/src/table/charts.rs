@@ -88,7 +88,7 @@ impl Visit {
         let mut titles: Vec<String> = fields.take_all(Meaning::Title).into_iter().map(|field| field.text).collect();
         titles.extend(fields.take(Meaning::Service).map(|field| packed::names(&field.text)));
         titles.retain(|title| !title.is_empty());
-        let mut visit = Self::take_text(fields);
+        let mut visit = Self::take_text(fields)?;
         visit.title = titles.join(" · ");
         visit.author = fields.take_practitioner()?;
         visit.authored = times::take_optional(fields);
@@ -96,17 +96,17 @@ impl Visit {
     }
 
     /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
-    pub(super) fn take_text(fields: &mut Fields) -> Self {
+    pub(super) fn take_text(fields: &mut Fields) -> Result<Self, Problem> {
         let (mut paragraphs, mut images) = (Vec::new(), Vec::new());
         for field in fields.take_all(Meaning::Text) {
             let heading = &fields.table.headings[field.column];
-            let text = packed::text(&field.text, &mut images);
+            let text = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
             let is_general = !heading.is(Meaning::Text, Detail::Labelled) && paragraphs.is_empty();
             if !text.is_empty() {
                 paragraphs.push(if is_general { text } else { format!("{}: {text}", heading.label) });
             }
         }
-        Self { text: paragraphs.join("\n\n"), images, ..Self::default() }
+        Ok(Self { text: paragraphs.join("\n\n"), images, ..Self::default() })
     }
 
     pub(super) fn has_content(&self) -> bool {

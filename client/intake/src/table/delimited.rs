@@ -5,8 +5,10 @@ use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
 use super::titles;
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
+use crate::garbled;
+use crate::text::Decoded;
 use std::collections::VecDeque;
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, Read};
 use std::ops::ControlFlow;
 
 /// The candidate separators. The first one wins a tie.
@@ -17,18 +19,24 @@ const SNIFFED_LINES: usize = 50;
 /// full of unclosed quotes takes linear time.
 const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
 
-/// Returns the rows of the text that `open` gives, which must be UTF-8 without a byte order mark. Each pass calls `open` again.
-pub(crate) fn csv<'a>(open: &'a dyn Fn() -> io::Result<Box<dyn BufRead + 'a>>) -> impl Rows + 'a {
+type Text<'a> = Decoded<Box<dyn Read + 'a>>;
+
+/// Returns the rows of the text that `open` gives. Each pass calls `open` again.
+pub(crate) fn csv<'a>(open: &'a dyn Fn() -> io::Result<Text<'a>>) -> impl Rows + 'a {
     Csv { open }
 }
 
 struct Csv<'a> {
-    open: &'a dyn Fn() -> io::Result<Box<dyn BufRead + 'a>>,
+    open: &'a dyn Fn() -> io::Result<Text<'a>>,
 }
 
 impl Rows for Csv<'_> {
     fn origin(&self) -> Origin {
         Origin::Text
+    }
+
+    fn garbled_line(&mut self) -> io::Result<Option<u32>> {
+        garbled::first_line((self.open)()?)
     }
 
     fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
@@ -55,7 +63,7 @@ struct Line {
 }
 
 struct Lines<'a> {
-    text: Box<dyn BufRead + 'a>,
+    text: Text<'a>,
     /// Lines that were read and put back.
     ahead: VecDeque<Line>,
     count: u32,

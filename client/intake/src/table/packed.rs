@@ -1,5 +1,6 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
+use crate::fault::Fault;
 use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
@@ -39,9 +40,13 @@ pub(super) fn names(cell: &str) -> String {
 }
 
 /// The cell as plain text. The paths of the images that it names are added to `images`.
-pub(super) fn text(cell: &str, images: &mut Vec<String>) -> String {
-    let plain = || super::rtf::text(cell).unwrap_or_else(|| without_html(cell));
-    unpack(cell).map_or_else(plain, |value| describe(&value, images))
+pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<String, Fault> {
+    // A style that strikes words out would vanish with its tag.
+    if cell.contains("line-through") {
+        return Err(Fault::FormattedText);
+    }
+    let plain = || super::rtf::text(cell).unwrap_or_else(|| Ok(without_html(cell)));
+    unpack(cell).map_or_else(plain, |value| Ok(describe(&value, images)))
 }
 
 /// The recursion is bounded, because the JSON parser limits the depth.

@@ -21,6 +21,11 @@ pub(crate) trait Rows {
         false
     }
 
+    /// Returns the line that shows the accents to be garbled. A workbook states its encoding, and so has none.
+    fn garbled_line(&mut self) -> io::Result<Option<u32>> {
+        Ok(None)
+    }
+
     /// Visits the rows from the first one on. Empty rows may be skipped.
     fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()>;
 }

@@ -1,16 +1,18 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
+use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 
-/// Returns the plain text, or `None` if the cell is not RTF.
-pub(super) fn text(cell: &str) -> Option<String> {
+/// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
+pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
     let (mut rest, mut plain) =
         (cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit()), String::new());
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
+    let (mut has_other_code_page, mut has_other_skip) = (false, false);
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
         let mut is_unicode = false;
@@ -29,6 +31,21 @@ pub(super) fn text(cell: &str) -> Option<String> {
                 let (word, number) = control(&mut rest);
                 is_unicode = word == "u";
                 hidden_from = hidden_from.or(TABLES.contains(&word).then_some(depth));
+                has_other_code_page |=
+                    matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
+                has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
+                let misleads = match word {
+                    "strike" | "striked" | "deleted" => number != Some(0),
+                    "super" => {
+                        plain.ends_with(|it: char| it.is_ascii_digit())
+                            && rest.starts_with(|it: char| it.is_ascii_digit() || it == '-')
+                    }
+                    "'" => has_other_code_page && !skips,
+                    _ => is_unicode && has_other_skip,
+                };
+                if misleads && hidden_from.is_none() {
+                    return Some(Err(Fault::FormattedText));
+                }
                 letter_of(word, number)
             }
             other => Some(other),
@@ -39,7 +56,7 @@ pub(super) fn text(cell: &str) -> Option<String> {
             plain.push(letter);
         }
     }
-    Some(plain.trim().to_owned())
+    Some(Ok(plain.trim().to_owned()))
 }
 
 /// Takes a control word with its number, or a control symbol.

@@ -35,11 +35,13 @@ impl Survey {
 pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> io::Result<Survey> {
     let (defers_questions, corrections, origin) = (corrections.defers_questions, corrections.of(name), rows.origin());
     let mut first = first_rows(rows)?;
+    let garbled = rows.garbled_line()?;
     let is_hidden = matches!(origin, Origin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
     let without_kind = |fault: Fault, line| match fault {
         _ if corrections.is_ignored => Verdict::Ignored(Fault::NoClinicalData.into()),
         Fault::NoClinicalData | Fault::SecondView => Verdict::Ignored(fault.into()),
         Fault::Empty if origin != Origin::Text => Verdict::Ignored(fault.into()),
+        _ if let Some(line) = garbled => Verdict::Unread(Fault::Garbled.into(), line),
         _ => Verdict::Unread(fault.into(), line),
     };
     let Some(mut at) = header::find(&first, &corrections) else {
@@ -84,7 +86,8 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     doubts::suspect_by_name(name, kind, &mut matching.headings);
     let missing = missing_column(kind, &matching);
     let has_visits = kind == TableKind::Patients && matching.has_visits();
-    let is_named_otherwise = corrections.kind.is_none() && kind::is_named_otherwise(name, kind, &matching);
+    let is_named_otherwise =
+        garbled.is_none() && corrections.kind.is_none() && kind::is_named_otherwise(name, kind, &matching);
     headings = matching.headings;
     let mut layout = layout(Some(kind), header.line, &headings, samples);
     (layout.questions.is_kind_in_doubt, layout.questions.are_deferred) = (is_named_otherwise, defers_questions);
@@ -99,6 +102,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
         rows.has_unread_marks() && (notes, struck) != (Some(MarkAnswer::Ignore), Some(MarkAnswer::Import));
     (layout.questions.has_notes, layout.questions.has_struck_rows) = (rows.has_unread_marks(), rows.has_unread_marks());
     let table = match missing {
+        _ if let Some(line) = garbled => Err(Verdict::Unread(Fault::Garbled.into(), line)),
         _ if is_hidden => Err(Verdict::Unread(Fault::HiddenSheet.into(), 0)),
         Some(field) => Err(Verdict::Unread(Fault::Missing { field }.into(), header.line)),
         None if has_unread_marks => Err(Verdict::Unread(Fault::MarksUnread.into(), 0)),

@@ -49,7 +49,7 @@ impl Html {
 
     /// Appends escaped text, which is also safe in a double-quoted attribute.
     pub(super) fn text(&mut self, text: &str) -> &mut Self {
-        self.0 += &text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;");
+        html_escape::encode_double_quoted_attribute_to_string(text, &mut self.0);
         self
     }
 

@@ -1,8 +1,8 @@
 //! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
 //! combine forms for their keys.
 
-use super::units;
 use super::values::Value;
+use bytesize::ByteSize;
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -104,12 +104,14 @@ pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> Form<T> 
 
 /// A duration with its unit.
 pub fn duration(range: RangeInclusive<Duration>) -> Form<Duration> {
-    with_unit("a time with its unit, as \"10s\"", "", range, units::duration)
+    with_unit("a time with its unit, as \"10s\"", "", range, plantao_client_core::time::parse_duration)
 }
 
 /// A size with its unit.
 pub fn bytes(range: RangeInclusive<u64>) -> Form<u64> {
-    with_unit("a size with its unit, as \"64 MiB\"", " B", range, units::bytes)
+    // A bare number may be meant in any unit, and a small `b` may mean bits.
+    let parse = |text: &str| Some(text.parse::<ByteSize>().ok().filter(|_| text.trim().ends_with('B'))?.as_u64());
+    with_unit("a size with its unit, as \"64 MiB\"", " B", range, parse)
 }
 
 fn with_unit<T: PartialOrd + Debug + 'static>(

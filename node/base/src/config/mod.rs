@@ -9,7 +9,6 @@ pub mod address;
 pub mod forms;
 mod node;
 mod setting;
-mod units;
 mod values;
 
 pub use node::{LimitSettings, ListenSettings, NodeSettings};

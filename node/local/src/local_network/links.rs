@@ -7,6 +7,8 @@
 //! (`/proc/net/tcp` gives the socket's inode, `/proc/<pid>/fd` its owner). Linux only, as the daemon is. A tunnel also runs over
 //! such connections, so a node whose links are all cut has no way around them.
 
+use procfs_core::net::TcpNetEntries;
+use procfs_core::{ExplicitSystemInfo, FromReadSI as _};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -191,20 +193,12 @@ fn hang_up(end: &TcpStream) {
     let _ = end.shutdown(Shutdown::Both);
 }
 
-fn hex(address: SocketAddr) -> String {
-    let SocketAddr::V4(address) = address else { return String::new() };
-    format!("{:08X}:{:04X}", u32::from_le_bytes(address.ip().octets()), address.port())
-}
-
 fn socket_inode(local: SocketAddr, remote: SocketAddr) -> Option<u64> {
-    let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
-    let (local, remote) = (hex(local), hex(remote));
-    table.lines().find_map(|line| {
-        let fields: Vec<&str> = line.split_whitespace().collect();
-        (fields.get(1) == Some(&local.as_str()) && fields.get(2) == Some(&remote.as_str()))
-            .then(|| fields.get(9)?.parse().ok())
-            .flatten()
-    })
+    // Only the byte order matters for this table.
+    let is_little_endian = cfg!(target_endian = "little");
+    let system = ExplicitSystemInfo { boot_time_secs: 0, ticks_per_second: 0, page_size: 0, is_little_endian };
+    let sockets = TcpNetEntries::from_file("/proc/net/tcp", &system).ok()?.0;
+    sockets.iter().find(|it| (it.local_address, it.remote_address) == (local, remote)).map(|it| it.inode)
 }
 
 fn owns(process: u32, inode: u64) -> bool {

@@ -2,8 +2,10 @@
 
 use super::layout::NodeFiles;
 use super::{Error, NODE_TIME_MAX};
+use procfs_core::FromRead as _;
+use procfs_core::process::Status;
 use rustix::process::{Pid, Signal, getppid, kill_process};
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -293,10 +295,7 @@ fn tail(log: &Path) -> String {
 
 /// Resident memory of a process in bytes now, as the operating system counts it; `None` when there is no such process.
 pub fn resident_bytes(pid: u32) -> Option<u64> {
-    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    let kib: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    kib.checked_mul(1 << 10)
+    Status::from_file(format!("/proc/{pid}/status")).ok()?.vmrss?.checked_mul(1 << 10)
 }
 
 #[cfg(test)]
@@ -317,9 +316,9 @@ mod tests {
     /// writing, which it may still be in a child that another test has just forked.
     fn stand_in(dir: &Path, script: &str) -> (Program, NodeFiles) {
         let program = dir.join("program");
-        fs::write(&program, format!("{script}\n")).unwrap();
+        std::fs::write(&program, format!("{script}\n")).unwrap();
         let files = NodeFiles::of(dir, "centro");
-        fs::create_dir_all(&files.directory).unwrap();
+        std::fs::create_dir_all(&files.directory).unwrap();
         (Program { path: program, through: vec!["sh".to_owned()] }, files)
     }
 
@@ -369,7 +368,7 @@ mod tests {
         let pid = running.pid().unwrap();
         drop(running);
         let deadline = Instant::now() + Duration::from_secs(30);
-        while fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z ")) {
+        while std::fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z ")) {
             assert!(Instant::now() < deadline, "the process outlives its handle");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }

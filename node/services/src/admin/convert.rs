@@ -45,7 +45,7 @@ pub(crate) fn join_token(
         return Err(Status::invalid_argument("lifetime_ms: at most 7 days"));
     }
     let bytes: [u8; 20] = random(entropy);
-    let token = format!("plt-{}", bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>());
+    let token = format!("plt-{}", data_encoding::HEXLOWER.encode(&bytes));
     let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(lifetime_ms));
     let command =
         Command::CreateJoinToken { token: token_digest(&token), not_after, keyed: request.keyed, voter: request.voter };

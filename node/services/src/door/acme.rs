@@ -8,7 +8,7 @@ use instant_acme::{
     Account, AuthorizationStatus, BodyWrapper, BytesResponse, CertificateIdentifier, ChallengeType, HttpClient,
     Identifier, NewAccount, NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
 };
-use plantao_client_core::transport::{DoorKey, provider};
+use plantao_client_core::transport::{self, DoorKey};
 use plantao_domain::ClusterTime;
 use plantao_message::Phrase;
 use plantao_node_data::requests::people::door::AcmeAccount;
@@ -129,12 +129,7 @@ struct Http(reqwest::Client);
 
 impl Http {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
-        // The HTTP client uses the process-wide crypto provider. An error means that an earlier call installed it.
-        let _ = (*provider()).clone().install_default();
-        let builder = reqwest::Client::builder()
-            .user_agent("plantao")
-            .timeout(REQUEST_TIME_MAX)
-            .redirect(reqwest::redirect::Policy::none());
+        let builder = transport::http::client(REQUEST_TIME_MAX).user_agent("plantao");
         Ok(Self(builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?))
     }
 

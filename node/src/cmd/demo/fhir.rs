@@ -44,12 +44,12 @@ impl Sandbox {
     /// Returns shell commands that try the FHIR API. They retry, because the web apps may still be starting.
     pub(super) fn commands(&self, door: &Door) -> String {
         format!(
-            r#"  export FHIR={}/fhir FHIR_CA='{}'
+            r#"  export FHIR={}/fhir FHIR_CA={}
   export CLIENT_ID={} CLIENT_SECRET={}
   TOKEN=$(curl -sf --retry 6 --retry-all-errors --cacert "$FHIR_CA" -u "$CLIENT_ID:$CLIENT_SECRET" -d grant_type=client_credentials "$FHIR/token" | cut -d'"' -f4)
   curl --cacert "$FHIR_CA" -H "Authorization: Bearer $TOKEN" "$FHIR/Patient?_count=1""#,
             door.origin,
-            door.root.display().to_string().replace('\'', r"'\''"),
+            crate::cmd::ownership::quoted(&door.root),
             self.id,
             self.secret
         )

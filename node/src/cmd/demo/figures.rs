@@ -7,7 +7,6 @@ use plantao_node_local::local_network::load::{Ledger, Object};
 use plantao_text::{Lang, say};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::time::Duration;
 
 #[derive(Debug, Default, Serialize)]
@@ -178,10 +177,7 @@ impl From<&NodeDigest> for DigestFigures {
 }
 
 pub(super) fn hexadecimal(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 /// A guarantee that must hold on any machine.

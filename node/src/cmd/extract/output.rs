@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use plantao_client::desk::sheets::quoted;
+use plantao_client::desk::sheets;
 use plantao_client::time::find_zone;
 use plantao_domain::ClusterTime;
 use plantao_node_store::storage::fs::create_dir_durably;
@@ -63,12 +63,12 @@ impl Output {
 
     /// Appends a row to a table that people open in a spreadsheet.
     pub(super) fn row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
-        self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(";"))
+        self.line(table, sheets::row(cells, b';'))
     }
 
     /// Appends a row about an image or a document to a table that programs read.
     pub(super) fn file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
-        self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
+        self.line(table, sheets::row(cells, b','))
     }
 
     /// Returns the time zone with the name that a unit's row gives.

@@ -1,7 +1,7 @@
 //! Default answers for the installation, taken from what Linux reports about this server. Nothing here sends a packet.
 
 use std::fs;
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -15,22 +15,20 @@ pub(super) fn host_name() -> Option<String> {
 
 /// Returns this server's IPv4 addresses, without loopback.
 pub(super) fn addresses() -> Vec<Ipv4Addr> {
-    local_addresses(&fs::read_to_string("/proc/net/fib_trie").unwrap_or_default())
+    local_addresses(if_addrs::get_if_addrs().unwrap_or_default().iter().map(if_addrs::Interface::ip))
 }
 
 /// Returns this server's address in its router's subnet, where the unit's other computers are.
 pub(super) fn address_at_router() -> Option<Ipv4Addr> {
-    nearest_to_router(&addresses(), &fs::read_to_string("/proc/net/route").ok()?)
+    nearest_to_router(&addresses(), plantao_client::routes::default_routes().first()?.gateway)
 }
 
-fn nearest_to_router(own: &[Ipv4Addr], routes: &str) -> Option<Ipv4Addr> {
-    let router = plantao_client::routes::gateways(routes).next()?;
+fn nearest_to_router(own: &[Ipv4Addr], router: Ipv4Addr) -> Option<Ipv4Addr> {
     own.iter().copied().min_by_key(|address| address.to_bits() ^ router.to_bits())
 }
 
-fn local_addresses(trie: &str) -> Vec<Ipv4Addr> {
-    let own = trie.lines().zip(trie.lines().skip(1)).filter(|(_, below)| below.trim() == "/32 host LOCAL");
-    let mut found: Vec<Ipv4Addr> = own.filter_map(|(line, _)| line.rsplit(' ').next()?.parse().ok()).collect();
+fn local_addresses(own: impl Iterator<Item = IpAddr>) -> Vec<Ipv4Addr> {
+    let mut found: Vec<Ipv4Addr> = own.filter_map(|ip| if let IpAddr::V4(ip) = ip { Some(ip) } else { None }).collect();
     found.retain(|address| !address.is_loopback() && !address.is_link_local());
     // Docker's bridges come last.
     found.sort_by_key(|address| (address.octets()[0] == 172, *address));
@@ -62,8 +60,7 @@ pub(super) fn is_dual_stack() -> bool {
 
 /// Returns the mounted removable drive other than the key drive, if there is exactly one.
 pub(in crate::cmd) fn removable_medium() -> Option<String> {
-    let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
-    let points = mounts.lines().filter_map(|line| line.split(' ').nth(1)).map(|point| point.replace("\\040", " "));
+    let points = plantao_client::volume::Mount::all().into_iter().map(|mount| mount.point.display().to_string());
     let mut media = points.filter(|point| point.starts_with("/media/") && point != KEY_MEDIUM);
     media.next().filter(|_| media.next().is_none())
 }
@@ -96,20 +93,15 @@ mod tests {
     }
 
     #[test]
-    fn the_default_address_is_neither_loopback_nor_a_bridge_nor_a_broadcast() {
-        let entry = |address, kind| format!("   |-- {address}\n      /32 {kind}\n");
-        let own = ["127.0.0.1", "172.17.0.1", "192.168.0.7", "192.168.0.7"].map(|address| entry(address, "host LOCAL"));
-        let found = local_addresses(&(entry("10.0.0.255", "link BROADCAST") + &own.concat()));
+    fn the_default_address_is_neither_loopback_nor_a_bridge() {
+        let own = ["127.0.0.1", "172.17.0.1", "192.168.0.7", "fd00::7", "192.168.0.7"];
+        let found = local_addresses(own.into_iter().filter_map(|ip| ip.parse().ok()));
         assert_eq!(found, [Ipv4Addr::new(192, 168, 0, 7), Ipv4Addr::new(172, 17, 0, 1)]);
     }
 
     #[test]
     fn the_address_at_the_router_is_not_that_of_a_vpn() {
         let own = [[10, 8, 0, 2], [100, 64, 0, 9], [192, 168, 0, 7], [172, 17, 0, 1]].map(Ipv4Addr::from);
-        let tunnel = "wg0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\n";
-        let router =
-            format!("eth0\t00000000\t{:08X}\t0003\t0\t0\t9\t00000000\t0\n", u32::from_ne_bytes([192, 168, 0, 1]));
-        assert_eq!(nearest_to_router(&own, &format!("{tunnel}{router}")), Some(own[2]));
-        assert_eq!(nearest_to_router(&own, tunnel), None);
+        assert_eq!(nearest_to_router(&own, Ipv4Addr::new(192, 168, 0, 1)), Some(own[2]));
     }
 }

@@ -7,6 +7,7 @@ use plantao_message::{Phrase, text};
 use plantao_node_app::config::Config;
 use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_node_store::storage::lock::{DirectoryLock, LockError};
+use procfs_core::{FromRead as _, Locks};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File, Permissions};
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -197,13 +198,11 @@ impl Started {
 /// Returns the `plantaod run` process that holds the lock on this file.
 fn holder_of(file: &Path) -> Option<Pid> {
     let found = file.metadata().ok()?;
-    let id = format!("{:02x}:{:02x}:{}", rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
-    fs::read_to_string("/proc/locks").ok()?.lines().find_map(|line| {
-        let [_, "FLOCK", _, _, process, locked, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else {
-            return None;
-        };
-        let is_node = locked == id && fs::read_to_string(format!("/proc/{process}/cmdline")).ok()?.contains("\0run\0");
-        Pid::from_raw(process.parse().ok().filter(|_| is_node)?)
+    let id = (rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
+    Locks::from_file("/proc/locks").ok()?.0.into_iter().find_map(|lock| {
+        let process = lock.pid.filter(|_| (lock.devmaj, lock.devmin, lock.inode) == id)?;
+        let is_node = fs::read_to_string(format!("/proc/{process}/cmdline")).ok()?.contains("\0run\0");
+        Pid::from_raw(process).filter(|_| is_node)
     })
 }
 

@@ -1,7 +1,9 @@
 //! The MAC addresses of this server's routers. Unlock servers compare them, and this server never stores them.
 
 use super::KeyBox;
-use plantao_client::routes::{DISCARD_PORT, gateways};
+use plantao_client::routes::{DISCARD_PORT, default_routes};
+use procfs_core::FromRead as _;
+use procfs_core::net::{ARPEntry, ArpEntries};
 use std::fs;
 use std::net::{Ipv4Addr, UdpSocket};
 
@@ -9,13 +11,9 @@ impl KeyBox {
     /// Whether the router could move with the server: in a virtual machine it may be the host, and behind a USB port it may be a
     /// modem.
     pub(in crate::cmd) fn has_portable_router() -> bool {
-        let [processors, routes] =
-            ["/proc/cpuinfo", "/proc/net/route"].map(|file| fs::read_to_string(file).unwrap_or_default());
-        let interfaces = routes
-            .lines()
-            .filter(|route| gateways(route).next().is_some())
-            .filter_map(|route| route.split('\t').next());
-        let mut devices = interfaces.filter_map(|name| fs::canonicalize(format!("/sys/class/net/{name}")).ok());
+        let processors = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+        let mut devices =
+            default_routes().into_iter().filter_map(|it| fs::canonicalize(format!("/sys/class/net/{}", it.iface)).ok());
         processors.contains(" hypervisor") || devices.any(|device| device.to_string_lossy().contains("/usb"))
     }
 
@@ -25,10 +23,9 @@ impl KeyBox {
             let named = fs::read_to_string(self.directory.join("router")).unwrap_or_else(|_| "trial".to_owned());
             return named.split_whitespace().map(str::to_owned).collect();
         }
-        let [routes, neighbours] =
-            ["/proc/net/route", "/proc/net/arp"].map(|table| fs::read_to_string(table).unwrap_or_default());
+        let neighbours = ArpEntries::from_file("/proc/net/arp").map(|all| all.0).unwrap_or_default();
         let mut found = Vec::new();
-        for gateway in gateways(&routes) {
+        for gateway in default_routes().into_iter().map(|route| route.gateway) {
             match hardware_address(&neighbours, gateway) {
                 Some(address) if found.contains(&address) => {}
                 Some(address) => found.push(address),
@@ -42,11 +39,9 @@ impl KeyBox {
     }
 }
 
-fn hardware_address(neighbours: &str, gateway: Ipv4Addr) -> Option<String> {
-    neighbours.lines().find_map(|line| {
-        let [ip, _, flags, address, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
-        (ip.parse() == Ok(gateway) && flags != "0x0").then(|| address.to_owned())
-    })
+fn hardware_address(neighbours: &[ARPEntry], gateway: Ipv4Addr) -> Option<String> {
+    let known = neighbours.iter().find(|it| it.ip_address == gateway && !it.flags.is_empty())?;
+    Some(known.hw_address?.map(|byte| format!("{byte:02x}")).join(":"))
 }
 
 #[cfg(test)]
@@ -57,7 +52,8 @@ mod tests {
     fn a_router_that_has_not_answered_has_no_address() {
         let table = "IP address HW type Flags HW address Mask Device\n\
                      192.168.0.1 0x1 0x0 00:00:00:00:00:00 * eth0\n192.168.0.10 0x1 0x2 02:00:00:00:00:0a * eth0";
-        let found = [1, 10].map(|host| hardware_address(table, Ipv4Addr::new(192, 168, 0, host)));
+        let table = ArpEntries::from_read(table.as_bytes()).expect("the table is valid").0;
+        let found = [1, 10].map(|host| hardware_address(&table, Ipv4Addr::new(192, 168, 0, host)));
         assert_eq!(found, [None, Some("02:00:00:00:00:0a".to_owned())]);
     }
 }

@@ -89,21 +89,23 @@ struct Small {
 }
 
 fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
-    let frame = JpegFrame::find(image).ok_or(ThumbnailError::Decode)?;
-    if frame.decoded_bytes() > DECODED_BYTES_MAX {
-        return Err(ThumbnailError::TooLarge);
-    }
     let options = DecoderOptions::default().jpeg_set_out_colorspace(ColorSpace::RGB).jpeg_set_max_scans(SCANS_MAX);
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(image), options);
     decoder.decode_headers().map_err(|_| ThumbnailError::Decode)?;
-    let told = decoder.info().map(|info| (u32::from(info.width), u32::from(info.height)));
-    // The memory limit was checked against this module's reading of the header. Stop if the decoder reads another size.
-    if told != Some((frame.width, frame.height)) {
-        return Err(ThumbnailError::Decode);
+    let info = decoder.info().ok_or(ThumbnailError::Decode)?;
+    let frame = JpegFrame {
+        width: info.width.into(),
+        height: info.height.into(),
+        is_progressive: info.sof.is_progressive(),
+        samples_percent: 100
+            + 100 * u64::from(info.components.saturating_sub(1)) / info.sample_ratio.sample().max(1) as u64,
+    };
+    if frame.decoded_bytes() > DECODED_BYTES_MAX {
+        return Err(ThumbnailError::TooLarge);
     }
+    let mut shrink = Downscaler::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
     let orientation = decoder.exif().and_then(|exif| exif_orientation(exif)).unwrap_or(1);
     let pixels = Zeroizing::new(decoder.decode().map_err(|_| ThumbnailError::Decode)?);
-    let mut shrink = Downscaler::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
     for row in pixels.chunks_exact(frame.width as usize * 3) {
         shrink.row(row);
     }
@@ -111,7 +113,6 @@ fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
 }
 
 /// The fields of a JPEG's frame header that determine the cost of decoding.
-#[derive(PartialEq, Eq, Debug)]
 struct JpegFrame {
     width: u32,
     height: u32,
@@ -121,48 +122,6 @@ struct JpegFrame {
 }
 
 impl JpegFrame {
-    fn find(image: &[u8]) -> Option<Self> {
-        let mut rest = image.strip_prefix(b"\xff\xd8")?;
-        loop {
-            // Fill bytes may precede a marker.
-            let (&[marker_prefix, marker], tail) = rest.split_first_chunk::<2>()?;
-            if marker_prefix != 0xff {
-                return None;
-            }
-            if marker == 0xff {
-                rest = rest.get(1..)?;
-                continue;
-            }
-            if matches!(marker, 0x01 | 0xd0..=0xd8) {
-                rest = tail;
-                continue;
-            }
-            let length = usize::from(u16::from_be_bytes(*tail.first_chunk::<2>()?));
-            let segment = tail.get(2..length)?;
-            match marker {
-                0xc4 | 0xc8 | 0xcc => {}
-                0xc0..=0xcf => return Self::read(segment, marker != 0xc0 && marker != 0xc1),
-                0xd9 | 0xda => return None,
-                _ => {}
-            }
-            rest = tail.get(length..)?;
-        }
-    }
-
-    fn read(segment: &[u8], is_progressive: bool) -> Option<Self> {
-        let &[_precision, h0, h1, w0, w1, count] = segment.first_chunk::<6>()?;
-        let components = segment.get(6..6 + usize::from(count) * 3)?.as_chunks::<3>().0.iter();
-        let factors: Vec<(u64, u64)> = components.map(|c| (u64::from(c[1] >> 4), u64::from(c[1] & 0x0f))).collect();
-        let most = factors.iter().map(|(h, _)| *h).max()? * factors.iter().map(|(_, v)| *v).max()?;
-        let width = u32::from(u16::from_be_bytes([w0, w1]));
-        let height = u32::from(u16::from_be_bytes([h0, h1]));
-        if width == 0 || height == 0 || most == 0 {
-            return None;
-        }
-        let samples_percent = factors.iter().map(|(h, v)| 100 * h * v / most).sum();
-        Some(Self { width, height, is_progressive, samples_percent })
-    }
-
     /// Estimates the decoder's memory: the RGB pixels, plus two bytes per coefficient for a progressive JPEG.
     fn decoded_bytes(&self) -> u64 {
         let pixels = u64::from(self.width) * u64::from(self.height);

@@ -153,7 +153,12 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
 fn an_image_too_large_for_memory_is_refused_before_decoding() {
     let mut bomb = jpeg(64, 64, None, false);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc0]).unwrap();
-    bomb[frame + 5..frame + 9].copy_from_slice(&[0xff, 0xff, 0xff, 0xff]);
+    bomb[frame + 5..frame + 9].copy_from_slice(&[0x30, 0, 0x30, 0]);
+    assert_eq!(thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
+    // The pixels of 6,144 by 6,144 fit, but not together with the coefficients of a progressive file.
+    let mut bomb = jpeg(64, 64, None, true);
+    let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc2]).unwrap();
+    bomb[frame + 5..frame + 9].copy_from_slice(&[0x18, 0, 0x18, 0]);
     assert_eq!(thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
     let frame =
         |is_progressive, samples_percent| JpegFrame { width: 4_000, height: 3_000, is_progressive, samples_percent };
@@ -172,22 +177,6 @@ fn an_image_too_large_for_memory_is_refused_before_decoding() {
     for kind in [ContentType::Dicom, ContentType::Heic, ContentType::Webp] {
         assert_eq!(thumbnail(kind, b"x"), Err(ThumbnailError::ContentType(kind)));
     }
-}
-
-#[test]
-fn the_frame_header_search_handles_every_truncation() {
-    let image = jpeg(1_600, 900, Some(6), true);
-    let frame = JpegFrame::find(&image).unwrap();
-    assert_eq!((frame.width, frame.height, frame.is_progressive), (1_600, 900, true));
-    assert!((150..=300).contains(&frame.samples_percent), "{frame:?}");
-    for length in 0..image.len().min(1_200) {
-        if let Some(found) = JpegFrame::find(&image[..length]) {
-            assert_eq!(found, frame);
-        }
-        assert!(exif_orientation(&image[..length]).is_none());
-    }
-    // This segment's length is smaller than the length field itself.
-    assert_eq!(JpegFrame::find(b"\xff\xd8\xff\xe0\0\x01\0\0\0"), None);
 }
 
 proptest! {
@@ -215,7 +204,6 @@ proptest! {
     fn exif_parsing_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
         let _ = exif_orientation(&bytes);
         let _ = exif_orientation(&[b"II*\0".as_slice(), &bytes].concat());
-        let _ = JpegFrame::find(&[b"\xff\xd8".as_slice(), &bytes].concat());
     }
 }
 

@@ -6,14 +6,13 @@
 use argon2::{Algorithm, Argon2, Params, Version};
 use minicbor::{Decode, Encode};
 use plantao_client_core::words::{compose, fold};
-use ring::hmac;
 use subtle::ConstantTimeEq as _;
+use totp_rs::Totp;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 /// OWASP's minimum for Argon2id. Two concurrent checks fit on a small server, and the hashes are also stored encrypted.
 const MEMORY_KIB: u32 = 19 << 10;
 const PASSES: u32 = 2;
-const STEP_MS: i64 = 30_000;
 /// Words that Brazilians put before a year or `123` in a password. The library's list covers only English.
 const COMMON_WORDS: &str = "senha minhasenha novasenha mudar trocar alterar acesso admin teste brasil clinica recepcao plantao saude \
     medico doutor doutora flamengo corinthians palmeiras saopaulo gremio cruzeiro vasco santos jesus jesuscristo deus deusefiel \
@@ -53,11 +52,7 @@ impl Secrets {
 
     /// Returns the time step for which the typed code is valid, if any. The phone's clock may be one step off.
     pub fn step_of(&self, typed: &str, now_ms: i64) -> Option<u64> {
-        let times = [STEP_MS, 0, -STEP_MS].map(|offset| now_ms + offset);
-        let time = times
-            .into_iter()
-            .find(|time| code(&self.authenticator, *time).as_bytes().ct_eq(typed.as_bytes()).into())?;
-        u64::try_from(time / STEP_MS).ok().filter(|_| !self.authenticator.is_empty())
+        totp(&self.authenticator).check(typed, seconds(now_ms)).filter(|_| !self.authenticator.is_empty())
     }
 }
 
@@ -72,9 +67,16 @@ fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
 /// The six digits that an authenticator with this key shows.
 #[must_use]
 pub fn code(key: &[u8], now_ms: i64) -> String {
-    let mac = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, key), &(now_ms / STEP_MS).to_be_bytes());
-    let chosen = mac.as_ref().iter().skip(usize::from(mac.as_ref()[19] & 0xf)).take(4);
-    format!("{:06}", (chosen.fold(0, |number, byte| number << 8 | u32::from(*byte)) & 0x7fff_ffff) % 1_000_000)
+    totp(key).generate(seconds(now_ms)).to_string()
+}
+
+/// Uses the defaults of RFC 6238. The key may be empty, so that an account without one takes as long to check.
+fn totp(key: &[u8]) -> Totp {
+    totp_rs::Builder::new().with_secret(key).build_noncompliant()
+}
+
+fn seconds(now_ms: i64) -> u64 {
+    u64::try_from(now_ms / 1_000).unwrap_or_default()
 }
 
 /// Whether a password is among the first that an attacker would try, given the owner's login and name.
@@ -98,6 +100,13 @@ mod tests {
         let at = |seconds: i64| code(b"12345678901234567890", seconds * 1_000);
         assert_eq!([59, 1_111_111_109, 20_000_000_000].map(at), ["287082", "081804", "353130"]);
         assert_eq!(Secrets::default().step_of(&code(b"", 60_000), 60_000), None);
+    }
+
+    #[test]
+    fn a_code_is_valid_in_its_own_step_and_in_the_two_beside_it() {
+        let secrets = Secrets { salt: [0; 16], hash: [0; 32], authenticator: b"12345678901234567890".to_vec() };
+        let steps = [-31, -30, 0, 59, 60].map(|off: i64| secrets.step_of("081804", (1_111_111_080 + off) * 1_000));
+        assert_eq!(steps, [None, Some(37_037_036), Some(37_037_036), Some(37_037_036), None]);
     }
 
     #[test]

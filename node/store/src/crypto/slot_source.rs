@@ -3,6 +3,7 @@
 //!
 //! Errors name the path and the reason, but never quote the file's content.
 
+use data_encoding::{BASE64_NOPAD, Encoding, HEXLOWER_PERMISSIVE};
 use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use rustix::fs::OFlags;
@@ -206,7 +207,8 @@ fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SourceError> {
         true
     } else {
         let text = bytes.trim_ascii_end();
-        read_hex(text, &mut key) || read_base64(text, &mut key)
+        decode_key(&HEXLOWER_PERMISSIVE, text, &mut key)
+            || decode_key(&BASE64_NOPAD, text.strip_suffix(b"=").unwrap_or(text), &mut key)
     };
     if !is_read {
         return Err(SourceError::NotAKey { path: path.to_owned() });
@@ -217,43 +219,9 @@ fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SourceError> {
     Ok(SlotSecret::Key(key))
 }
 
-fn read_hex(text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
-    let digit = |byte: u8| char::from(byte).to_digit(16).and_then(|value| u8::try_from(value).ok());
-    let (pairs, rest) = text.as_chunks::<2>();
-    pairs.len() == SECRET_KEY_BYTES
-        && rest.is_empty()
-        && pairs.iter().zip(key).all(|([high, low], byte)| match (digit(*high), digit(*low)) {
-            (Some(high), Some(low)) => {
-                *byte = high << 4 | low;
-                true
-            }
-            _ => false,
-        })
-}
-
-/// Decodes standard base64, with or without the final `=`. The two spare bits must be zero.
-fn read_base64(text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
-    let text = text.strip_suffix(b"=").unwrap_or(text);
-    if text.len() != 43 {
-        return false;
-    }
-    let mut bits = Zeroizing::new([0_u8; 33]);
-    for (position, byte) in text.iter().enumerate() {
-        let value = match byte {
-            b'A'..=b'Z' => byte - b'A',
-            b'a'..=b'z' => byte - b'a' + 26,
-            b'0'..=b'9' => byte - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => return false,
-        };
-        for i in 0..6 {
-            let bit = position * 6 + i;
-            bits[bit / 8] |= (value >> (5 - i) & 1) << (7 - bit % 8);
-        }
-    }
-    key.copy_from_slice(&bits[..SECRET_KEY_BYTES]);
-    bits[SECRET_KEY_BYTES] == 0
+/// Decodes straight into `key`, so that no copy of it stays in memory.
+fn decode_key(encoding: &Encoding, text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
+    encoding.decode_len(text.len()) == Ok(SECRET_KEY_BYTES) && encoding.decode_mut(text, key).is_ok()
 }
 
 #[cfg(test)]

@@ -214,7 +214,7 @@ async fn export_turn(visit: &StaffRequest) -> Result<OwnedSemaphorePermit, Probl
 
 fn spreadsheet(visit: &StaffRequest, name: &str, mut csv: String) -> Response {
     let warning = crate::gaps::of_other_units(visit).map(|why| format!("Esta lista pode estar incompleta. {why}"));
-    csv.extend(warning.map(|line| plantao_client::desk::sheets::quoted(&line) + "\r\n"));
+    csv.extend(warning.map(|line| plantao_client::desk::sheets::row(&[line], b';') + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
         .into_response()

@@ -86,6 +86,7 @@ fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read
         Forged { flags: 1, ..patient(b"f.ndjson") },
         Forged { method: 12, ..patient(b"g.ndjson") },
         patient(b"h\\Jo\xc6o e Jos\x82.ndjson"),
+        patient(b"h\\Jo\xe3o.ndjson"),
         patient(b"i\n.ndjson"),
         patient(b"i\n.ndjson"),
     ]);
@@ -97,6 +98,7 @@ fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read
         "a.zip/etc/c.ndjson: unread Outside",
         "a.zip/f.ndjson: unread Encrypted",
         "a.zip/g.ndjson: unread ArchiveFormat",
+        "a.zip/h/JoÒo.ndjson: unread Garbled",
         "a.zip/h/João e José.ndjson: 1",
         "a.zip/i .ndjson: 1",
         "a.zip/i .ndjson (2): 1",

@@ -28,6 +28,30 @@ fn a_file_is_read_by_its_content_whatever_it_is_called() {
 }
 
 #[test]
+fn a_file_in_the_code_page_of_dos_or_macintosh_is_refused_whole() {
+    use crate::garbled::tests::{dos, macintosh, windows};
+    let calendar =
+        "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:1\nDTSTART:20261124T170000Z\nSUMMARY:João\nEND:VEVENT\nEND:VCALENDAR\n";
+    for (name, text) in [
+        ("pacientes.csv", PATIENTS),
+        ("titles.csv", "Código do paciente;Data;Evolução\n7;15/01/2025;Sem dor\n8;15/01/2025;Alta\n"),
+        ("notes.csv", "patient_id;date;text\n7;15/01/2025;Sem dor\n8;15/01/2025;Não pode usar dipirona\n"),
+        ("a.xls", "<table><tr><td>Nome<td>CPF<tr><td>Ana Lima<td><tr><td>João Lima<td></table>"),
+        ("a.ndjson", &PATIENT.replace("Helena", "Conceição")),
+        ("a.ics", calendar),
+    ] {
+        assert_eq!(verdict(name, &windows(text)), verdict(name, text.as_bytes()), "{name}");
+        assert!(verdict(name, &windows(text)).1.parse::<u32>().is_ok_and(|entries| entries > 0), "{name}");
+        for bytes in [dos(text), macintosh(text)] {
+            assert_eq!(verdict(name, &bytes).1, "unread Garbled", "{name}");
+        }
+    }
+    // A document is stored as its bytes, and so is never garbled.
+    let folder = Folder::with(&[("1042 - Maria Silva/receita.txt", &dos("Não usar dipirona"))]);
+    assert_eq!(verdicts(&folder.open()), ["1042 - Maria Silva/receita.txt: 1"]);
+}
+
+#[test]
 fn a_damaged_first_line_does_not_hide_the_resources() {
     for first in [PATIENT[30..].to_owned(), PATIENT[..30].to_owned(), "\0".repeat(40_000), "a,b;c ".repeat(9_000)] {
         let folder = Folder::with(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);

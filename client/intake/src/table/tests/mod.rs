@@ -12,7 +12,7 @@ use super::*;
 use crate::fault::Problem;
 use crate::item::*;
 use crate::outline::{Layout, Verdict};
-use std::io::{BufRead, Cursor, Write};
+use std::io::{Cursor, Read, Write};
 
 const CPF: &str = "46258753906";
 
@@ -43,7 +43,7 @@ fn read_rows(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> Outc
 }
 
 fn with_csv<T>(text: &[u8], work: impl FnOnce(&mut dyn Rows) -> T) -> T {
-    work(&mut csv(&|| Ok(Box::new(text) as Box<dyn BufRead>)))
+    work(&mut csv(&|| Ok(crate::text::Decoded::new(Box::new(text) as Box<dyn Read>))))
 }
 
 fn read_corrected(name: &str, text: &str, corrections: &Corrections) -> Outcome {

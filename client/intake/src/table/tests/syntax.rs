@@ -37,7 +37,7 @@ fn neither_a_quote_nor_a_line_grows_past_the_limit() {
 
 #[test]
 fn a_shifted_truncated_or_non_utf8_row_is_refused() {
-    let text = b"Nome,CPF\nAna,,,\nSouza, Bia,1\nJo\xe3o,\nCi";
+    let text = b"\xef\xbb\xbfNome,CPF\nAna,,,\nSouza, Bia,1\nJo\xe3o,\nCi";
     let outcome = with_csv(text, |rows| read_rows("a.csv", rows, &Corrections::default()));
     assert_eq!(outcome.summary(), ["2 Ana", "3 ExtraValues", "4 NotUtf8 { at: 2 }", "5 Truncated"]);
 }

@@ -67,5 +67,27 @@ fn struck_text_and_notes_on_cells_are_questions() {
 #[test]
 fn a_note_in_rtf_is_stored_as_its_text() {
     let cell = r"{\rtf1\ansi{\fonttbl{\f0 Arial;}}\f0\fs20 Press\'e3o \b 12x8\b0\par Retorno\u8211?logo \{a\}}";
-    assert_eq!(rtf::text(cell).unwrap(), "Pressão 12x8\nRetorno–logo {a}");
+    assert_eq!(rtf::text(cell).unwrap().unwrap(), "Pressão 12x8\nRetorno–logo {a}");
+}
+
+#[test]
+fn a_note_whose_formatting_changes_its_meaning_is_refused() {
+    let note = |cell: &str| read(&format!("Paciente;Data;Evolução\nAna;15/01/2025;{cell}\n")).summary();
+    for cell in [
+        r"{\rtf1 Usa \strike dipirona\strike0  paracetamol}",
+        r"{\rtf1 Carga de 10\super 3\nosupersub  c\'f3pias}",
+        r"{\rtf1\mac Press\'8bo}",
+        r"{\rtf1\ansi\ansicpg850 Press\'c6o}",
+        r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
+        "<p>Usa <span style='text-decoration: line-through'>dipirona</span></p>",
+    ] {
+        assert_eq!(note(cell), ["2 FormattedText"], "{cell}");
+    }
+    for cell in [
+        r"{\rtf1\ansi\ansicpg1252\uc1{\stylesheet{\strike x}}\strike0 Press\'e3o em 2 m\super 2}",
+        r"{\rtf1\ansi\ansicpg1250 Press\u227\'61o}",
+        "<p>Usa <s>dipirona</s></p>",
+    ] {
+        assert_eq!(note(cell), note("Texto simples"), "{cell}");
+    }
 }

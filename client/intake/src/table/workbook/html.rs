@@ -1,10 +1,11 @@
 //! The rows of an HTML table. Many programs produce HTML for "export to Excel", and close few of their tags.
 
 use super::RowBuilder;
-use crate::LINE_BYTES_MAX;
+use crate::fault::Fault;
 use crate::table::packed::without_entities;
 use crate::table::rows::{COLUMNS_MAX, Origin, Row, Rows};
 use crate::text::Decoded;
+use crate::{LINE_BYTES_MAX, garbled};
 use std::io::{self, BufRead, Read, Seek};
 use std::ops::ControlFlow::{self, Continue};
 
@@ -21,6 +22,12 @@ impl<R: Read + Seek> Rows for Html<R> {
         Origin::Sheet { is_hidden: false, counts_from_1904: false }
     }
 
+    fn garbled_line(&mut self) -> io::Result<Option<u32>> {
+        self.0.rewind()?;
+        // The lines of the markup are not those of the sheet.
+        Ok(garbled::first_line(Decoded::new(&mut self.0))?.map(|_| 0))
+    }
+
     fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
         self.0.rewind()?;
         let (mut text, mut page, mut piece) = (Decoded::new(&mut self.0), Page::default(), Vec::new());
@@ -29,10 +36,13 @@ impl<R: Read + Seek> Rows for Html<R> {
             if page.take(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {
                 return Ok(());
             }
+            if let Err(error) = str::from_utf8(&piece) {
+                page.filling.row.fault = Some(Fault::NotUtf8 { at: error.valid_up_to() });
+            }
             piece.clear();
         }
         // A truncated file may end inside a value.
-        page.filling.row.fault = Some(crate::fault::Fault::Truncated);
+        page.filling.row.fault = Some(Fault::Truncated);
         let _ = page.end_row(visit);
         Ok(())
     }

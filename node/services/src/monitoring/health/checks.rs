@@ -123,13 +123,9 @@ fn percent(volume: &Volume) -> u64 {
     (u128::from(volume.available_bytes) * 100 / u128::from(volume.total_bytes.max(1))).try_into().unwrap_or(100)
 }
 
-/// Bytes for people: decimal units, as disks are sold.
+/// Formats bytes in decimal units, as disks are sold. The figure has no decimal mark, because both languages show it.
 fn amount(bytes: u64) -> String {
-    match bytes {
-        0..10_000_000 => format!("{} kB", bytes / 1_000),
-        10_000_000..10_000_000_000 => format!("{} MB", bytes / 1_000_000),
-        _ => format!("{} GB", bytes / 1_000_000_000),
-    }
+    format!("{:.0}", bytesize::ByteSize(bytes).display().si())
 }
 
 fn space(facts: &Facts) -> Finding {

@@ -6,7 +6,7 @@ use crate::monitoring::links;
 use crate::monitoring::mail_check::Attempt;
 use anyhow::{anyhow, ensure};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
-use plantao_client_core::transport::{Network, provider};
+use plantao_client_core::transport::{self, Network};
 use plantao_domain::Interval;
 use plantao_domain::archive::{active_mail, is_mail_held};
 use plantao_domain::notices::Notice;
@@ -166,11 +166,7 @@ pub(crate) fn monitor_origin(url: &str) -> Option<String> {
 }
 
 async fn call(url: &str) -> anyhow::Result<()> {
-    // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
-    let _ = (*provider()).clone().install_default();
-    let client =
-        reqwest::Client::builder().timeout(CALL_TIME_MAX).redirect(reqwest::redirect::Policy::none()).build()?;
-    let mut answer = client.get(url).send().await?;
+    let mut answer = transport::http::client(CALL_TIME_MAX).build()?.get(url).send().await?;
     ensure!(answer.status().is_success());
     // healthchecks.io refuses an unknown check with status 200 and "OK (not found)".
     ensure!(!answer.chunk().await?.is_some_and(|body| body.starts_with(b"OK (")));

@@ -7,6 +7,7 @@ use crate::monitoring::backups::Backup;
 use crate::monitoring::deadlines::Deadlines;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
+use plantao_client_core::shell::shell_word;
 use plantao_domain::archive::{CopyKind, Verdict, records_checks, restored_at};
 use plantao_domain::people::programs::programs;
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
@@ -136,7 +137,7 @@ fn add_checks(list: &mut List, copies: &[Backup]) {
     let counts = |copy: &&Backup| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket));
     for copy in copies.iter().filter(counts).filter(|copy| copy.row.failure.is_none() && !copy.is_overdue()) {
         if copy.recent_trial_age_ms().is_none() {
-            let (name, place) = (copy.called(copies), quoted(copy.place()));
+            let (name, place) = (copy.called(copies), shell_word(copy.place()));
             let text = if copy.kind() == Some(CopyKind::Bucket) {
                 say!(list.lang, "todo-untried-bucket", name, place)
             } else {
@@ -279,7 +280,7 @@ fn add_cancelled_erasures(list: &mut List, view: &dyn View) -> Result<(), ViewFa
 fn add_rotation(list: &mut List, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
     let Some(at) = rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))? else { return Ok(()) };
     for copy in copies.iter().filter(|copy| copy.row.content.period.end < at) {
-        let (name, place) = (copy.called(copies), quoted(copy.place()));
+        let (name, place) = (copy.called(copies), shell_word(copy.place()));
         let text = if copy.predates_restore {
             say!(list.lang, "todo-unknown-paper", copy = name, place)
         } else {
@@ -317,7 +318,7 @@ fn add_erasures(list: &mut List, view: &dyn View, now: ClusterTime, copies: &[Ba
                 Some(copy) if waits(copy) => continue,
                 Some(copy) => (
                     id.to_string(),
-                    say!(list.lang, "todo-erased-on-copy", copy = place.label, place = quoted(copy.place())),
+                    say!(list.lang, "todo-erased-on-copy", copy = place.label, place = shell_word(copy.place())),
                 ),
                 None => (id.to_string(), say!(list.lang, "todo-erased-on-untracked", name = place.label, id)),
             },
@@ -325,11 +326,6 @@ fn add_erasures(list: &mut List, view: &dyn View, now: ClusterTime, copies: &[Ba
         list.add(format!("erasure-{id:.8}"), Soon, &text);
     }
     Ok(())
-}
-
-/// As one word of a shell.
-fn quoted(place: &str) -> String {
-    format!("'{}'", place.replace('\'', r"'\''"))
 }
 
 /// Whether an operator has taken this step since then. A restore makes a new stick.

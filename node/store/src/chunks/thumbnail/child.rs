@@ -8,6 +8,8 @@
 
 use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail, thumbnail_of_upright_png};
 use plantao_domain::images::THUMBNAIL_BYTES_MAX;
+use procfs_core::FromRead as _;
+use procfs_core::process::Status;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use std::fs::{self, File};
@@ -139,9 +141,7 @@ fn limit_this_process() -> io::Result<()> {
 
 /// Returns the memory that already counts against the process's data limit.
 fn mapped_bytes() -> io::Result<u64> {
-    let status = fs::read_to_string("/proc/self/status")?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmData:"));
-    let kib = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
+    let kib = Status::from_file("/proc/self/status").map_err(io::Error::other)?.vmdata;
     kib.map(|kib| kib << 10).ok_or_else(|| io::ErrorKind::InvalidData.into())
 }
 

@@ -1,8 +1,12 @@
-//! Recognises the formats whose first bytes alone prove little: a text may begin with "BM", and a DICOM file without its
-//! preamble has no mark at all. Each test therefore checks the fields that follow, within [`HEAD_BYTES`].
+//! Recognises the images that a cluster accepts by their first bytes. For some formats those prove little: a text may begin with
+//! "BM", and a DICOM file without its preamble has no mark at all. Their tests therefore check the fields that follow.
 
-use super::HEAD_BYTES;
+/// This many leading bytes of a file suffice to detect any supported type.
+pub const HEAD_BYTES: usize = 132;
+/// The media type of a DICOM file.
+pub const DICOM: &str = "application/dicom";
 
+const HEIC_BRANDS: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
 /// The sizes of the headers that Windows and OS/2 have defined.
 const BMP_HEADER_BYTES: [u32; 7] = [12, 40, 52, 56, 64, 108, 124];
 /// This many valid elements identify a DICOM file. Two suffice if the third begins after the leading bytes.
@@ -12,8 +16,25 @@ const DICOM_VALUE_BYTES_MAX: usize = 256;
 const DICOM_REPRESENTATIONS: [&[u8; 2]; 14] =
     [b"AE", b"CS", b"DA", b"DT", b"IS", b"LO", b"OB", b"PN", b"SH", b"ST", b"TM", b"UI", b"UL", b"US"];
 
+/// Returns the media type of a supported image from its first [`HEAD_BYTES`].
+pub fn image_type(head: &[u8]) -> Option<&'static str> {
+    let has = |from: usize, wanted: &[u8]| head.get(from..).is_some_and(|rest| rest.starts_with(wanted));
+    // DICOM is tested first, because its preamble may look like the start of another format.
+    let tests = [
+        (has(128, b"DICM"), DICOM),
+        (has(0, b"\xff\xd8\xff"), "image/jpeg"),
+        (has(0, b"\x89PNG\r\n\x1a\n"), "image/png"),
+        (has(0, b"RIFF") && has(8, b"WEBP"), "image/webp"),
+        (has(4, b"ftyp") && HEIC_BRANDS.iter().any(|brand| has(8, brand)), "image/heic"),
+        (is_tiff(head), "image/tiff"),
+        (is_bmp(head), "image/bmp"),
+        (is_dicom_without_preamble(head), DICOM),
+    ];
+    tests.into_iter().find_map(|(fits, media_type)| fits.then_some(media_type))
+}
+
 /// Classic TIFF or BigTIFF, in either byte order.
-pub(super) fn is_tiff(head: &[u8]) -> bool {
+fn is_tiff(head: &[u8]) -> bool {
     match head.first_chunk::<8>() {
         // The first directory lies after these eight bytes.
         Some([b'I', b'I', 42, 0, offset @ ..]) => u32::from_le_bytes(*offset) >= 8,
@@ -23,14 +44,14 @@ pub(super) fn is_tiff(head: &[u8]) -> bool {
     }
 }
 
-pub(super) fn is_bmp(head: &[u8]) -> bool {
+fn is_bmp(head: &[u8]) -> bool {
     let Some(header_bytes) = at(head, 14).map(u32::from_le_bytes) else { return false };
     let planes = at(head, if header_bytes == 12 { 22 } else { 26 }).map(u16::from_le_bytes);
     head.starts_with(b"BM") && BMP_HEADER_BYTES.contains(&header_bytes) && planes == Some(1)
 }
 
 /// Detects DICOM as older devices write it: elements from the first byte on, or right after "DICM".
-pub(super) fn is_dicom_without_preamble(head: &[u8]) -> bool {
+fn is_dicom_without_preamble(head: &[u8]) -> bool {
     let head = &head[..head.len().min(HEAD_BYTES)];
     let start = if head.starts_with(b"DICM") { 4 } else { 0 };
     [Syntax::Implicit, Syntax::Explicit, Syntax::ExplicitBigEndian].into_iter().any(|syntax| syntax.begins(head, start))

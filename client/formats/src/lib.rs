@@ -1,0 +1,6 @@
+//! What the client library and the importer both know about files. This crate has no network stack, so the readers can use it.
+#![warn(missing_docs)]
+
+pub mod dicom;
+pub mod signatures;
+pub mod text_file;
