@@ -62,6 +62,7 @@ fn a_server_joins_by_files_and_an_answer_admits_no_other() {
     assert_eq!((&first["new_member"]["node_id"], node_count(&site)), (&2.into(), 2));
     site.run("centro", "! grep -l 'PRIVATE KEY' ../jardins.request ../jardins.answer");
 
+    a_waiting_request_and_its_answer_stay(&mut site, &asking);
     another_server_is_refused(&mut site);
     another_cluster_is_refused(&mut site);
     an_expired_answer_is_refused(&site);
@@ -77,6 +78,15 @@ fn a_server_joins_by_files_and_an_answer_admits_no_other() {
     refused(&site, "centro", &take("jardins"), 1, "the answer is for another node");
     site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 0, "");
     site.until("centro", "plantao lock status -o json", 0, "jardins");
+}
+
+fn a_waiting_request_and_its_answer_stay(site: &mut Site, asking: &str) {
+    refused(site, "jardins", &format!("{asking} --site lapa"), 1, "--site is “jardins”");
+    refused(site, "jardins", &format!("{asking} --host jardins.example"), 1, "waits for the answer");
+    let asking = request(site, "lapa", "lapa", "");
+    site.run("lapa", &asking);
+    let overwriting = add("lapa", "lapa", "").replace("lapa.answer", "jardins.answer");
+    refused(site, "centro", &overwriting, 2, "holds something else");
 }
 
 /// A wiped server is another server too, because it has lost its key.

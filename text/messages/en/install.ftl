@@ -27,7 +27,7 @@ install-other-lock =
         [locked] the server has the lock, but the command asks for none
        *[other] the server is not locked, but the command asks for the lock
     }
-install-other-ca = { $file } is the CA of another cluster
+install-other-ca = { $file } is the CA of another cluster, or a copy from before a change of the root certificate
 install-is-retired = { $label } is retired
 install-is-leaving = { $name } is leaving the cluster
 install-change-entry = correct the command, or see how to change the existing entry: plantao { $noun } --help

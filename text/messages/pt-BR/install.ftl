@@ -27,7 +27,7 @@ install-other-lock =
         [locked] o servidor tem a tranca, mas o comando pede um sem tranca
        *[other] o servidor está sem tranca, mas o comando pede a tranca
     }
-install-other-ca = { $file } é a AC de outro cluster
+install-other-ca = { $file } é a AC de outro cluster, ou uma cópia anterior a uma troca do certificado raiz
 install-is-retired = { $label } está fora de uso
 install-is-leaving = { $name } está saindo do cluster
 install-change-entry = corrija o comando, ou veja como alterar o cadastro existente: plantao { $noun } --help

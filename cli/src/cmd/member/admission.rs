@@ -97,6 +97,9 @@ impl Admission<'_> {
             differences.compare("--host, --port", &node.peer_address, &asked.peer_address);
             differences.compare("--site", &node.site, &asked.site);
             differences.compare("--country", &node.country, &asked.country);
+            if node.keyed != self.is_keyed() {
+                differences.add(text!("install-other-purpose", is = if node.keyed { "unit" } else { "off-site" }));
+            }
             differences.refuse(text!("cli-node-name", name = node.name))?;
             request.node_id = node.node_id;
         } else if request.token.is_empty() {

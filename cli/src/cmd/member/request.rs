@@ -81,6 +81,12 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     let member = growth::member_named(&members, name.as_str());
     let identity = |id| Identity::Node { cluster: authority.cluster().clone(), id }.to_string();
     let issued = |pem: &str| authority.record_of(pem.as_bytes()).ok().flatten();
+    let new_node = Identity::NewNode { cluster: authority.cluster().clone(), name: name.clone() };
+    let holder = earlier.as_ref().and_then(|answer| issued(&answer.new_node_certificate_pem));
+    if holder.is_some_and(|record| record.identity != new_node.to_string()) {
+        let why = text!("install-not-overwritten", file = out).to_string();
+        return Err(Failure::BadValue { field: "--answer", why });
+    }
     let earlier = earlier.zip(member).filter(|(answer, member)| {
         certifies(answer.certificate_pem.as_bytes(), &applicant.request_pem)
             && issued(&answer.certificate_pem).is_some_and(|record| record.identity == identity(member.node_id))
@@ -102,9 +108,9 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
         (SystemTime::now(), issued(&answer.new_node_certificate_pem).map(|record| record.not_after));
     let is_due = !has_started && expiry.is_none_or(|expiry| expiry <= unix_seconds(now));
     if is_due {
-        let identity = Identity::NewNode { cluster: authority.cluster().clone(), name: name.clone() };
         let terms = Terms { lifetime: Some(lifetime), ..Terms::default() };
-        let signed = authority.answer(&applicant.request_pem, &Request { identity, names: Vec::new(), terms }, now)?;
+        let signed =
+            authority.answer(&applicant.request_pem, &Request { identity: new_node, names: Vec::new(), terms }, now)?;
         (answer.new_node_certificate_pem, expiry) = (signed.certificate_pem, Some(signed.record.not_after));
         write(&out, &answer).map_err(|source| Failure::WriteFile { path: out.clone(), source })?;
     }
@@ -125,7 +131,10 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
 /// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
 fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Result<(), Failure> {
     let mut differences = Differences::default();
-    if !roots_in(request.roots_pem.as_bytes()).unwrap_or_default().contains(&admission.authority.root()) {
+    // The new server trusts every root of its request, so a retired one must not be among them.
+    let [trusted, current] = [request.roots_pem.as_str(), admission.authority.roots_pem()]
+        .map(|pem| roots_in(pem.as_bytes()).unwrap_or_default());
+    if !trusted.contains(&admission.authority.root()) || !trusted.iter().all(|root| current.contains(root)) {
         differences.add(text!("install-other-ca", file = "--ca"));
     }
     differences.compare("--name", &node.name, &admission.name);

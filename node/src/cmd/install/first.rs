@@ -111,7 +111,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     )?;
     let medium = std::path::absolute(medium)?;
     ensure!(!machine.holds(&medium), text!("server-on-disk-of-server", medium));
-    ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
+    refuse_used_medium(&medium, name.as_str())?;
     let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
     ensure!(is_new, text!("server-you-context-of-name-already", network, name));
@@ -212,6 +212,11 @@ impl Setup {
     }
 }
 
+fn refuse_used_medium(medium: &Path, name: &str) -> anyhow::Result<()> {
+    ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
+    Ok(())
+}
+
 /// Creates the CA on the CA drive, and the certificates of node 1 and of its web app.
 fn certify(
     machine: &mut Machine<'_>,
@@ -224,6 +229,8 @@ fn certify(
         std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
     let (before, now) = (files(), SystemTime::now());
+    // The drive may have changed while this command waited for an answer, and a failure removes the listed files.
+    refuse_used_medium(medium, &config.node.name)?;
     machine.written.add(CA_FILES.map(|file| medium.join(file)))?;
     let authority = Authority::create_with(network, medium, Some(Passphrase::new(&phrase.to_text())), now);
     machine.written.add(files().into_iter().filter(|file| !before.contains(file)))?;

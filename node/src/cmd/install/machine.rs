@@ -182,6 +182,9 @@ impl Machine<'_> {
     /// Removes the files of an installation that was killed, and fails if the server has any other node's files.
     pub(super) fn clear(&mut self) -> anyhow::Result<()> {
         ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
+        // The cluster may have certified the keys of a request already. A locked server loses them with its power.
+        let (file, key) = (self.request_file(), self.file.with_file_name("tls").join("node.key"));
+        ensure!(!(file.exists() && key.exists()), text!("server-request-waits", file));
         if self.draft().exists() {
             self.reserve()?;
             self.written = UndoList::new(&self.file);

@@ -96,9 +96,17 @@ fn waiting_request(
 ) -> anyhow::Result<Option<ApplyRequest>> {
     let Ok((config, request)) = earlier_request(machine) else { return Ok(None) };
     let has_hosts = machine.arguments.host.iter().all(|host| request.hosts.contains(&host.to_string()));
-    let is_same =
-        has_hosts && request.roots_pem == roots && machine.differences(&machine.draft(), &config, wanted)?.is_empty();
-    Ok(is_same.then_some(request))
+    refuse_other_values(machine, &config, wanted)?;
+    Ok((has_hosts && request.roots_pem == roots).then_some(request))
+}
+
+fn refuse_other_values(machine: &Machine<'_>, config: &Config, wanted: &Wanted<'_>) -> anyhow::Result<()> {
+    let (differences, file) = (machine.differences(&machine.draft(), config, wanted)?, machine.request_file());
+    ensure!(
+        differences.is_empty(),
+        text!("server-request-differs", differences = installed::listed(&differences), file)
+    );
+    Ok(())
 }
 
 fn earlier_request(machine: &mut Machine<'_>) -> anyhow::Result<(Config, ApplyRequest)> {
@@ -128,11 +136,12 @@ pub(in crate::cmd) async fn answer(
         };
     }
     let (config, request) = earlier_request(&mut machine)?;
-    let differences = machine.differences(&machine.draft(), &config, &Wanted::default())?;
-    ensure!(differences.is_empty(), text!("server-request-differs", differences = installed::listed(&differences)));
+    refuse_other_values(&machine, &config, &Wanted::default())?;
     check(&answer, &request, &config)?;
     let why = Phrase("server-no-unit-left-to-hand").local();
-    let phrase = answer.needs_paper.then(|| paper(recovery_file, why, machine.console)).transpose()?;
+    // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.
+    let phrase =
+        (answer.needs_paper && request.keyed).then(|| paper(recovery_file, why, machine.console)).transpose()?;
     let joined = joining::take_answer(&mut machine, &config, answer, phrase)?;
     joining::start(&machine, &config, joined).await
 }
