@@ -142,6 +142,7 @@ fn judge(before: &str, letter: char, after: &str) -> Sign {
         'µ' => odd_if(follows_letter || !"glLmU".contains(next) || after.starts_with("gu")),
         '±' | '²' | '³' | '½' | '×' | '®' | '©' | '´' => Sign::Harmless,
         'ä' => odd_if(next == 'e'),
+        'ï' if matches!(next, 'e' | 'o') => Sign::Odd,
         'ß' => odd_if(!"aeiou".contains(previous)),
         'Ü' | 'Ñ' => odd_if(!is_inside_word),
         _ => odd_if(!is_inside_word || !letter.is_lowercase() || is_in_capitals() || matches!(letter, 'œ' | 'þ')),
