@@ -96,6 +96,21 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
         ),
     );
     PEOPLE.iter().for_each(|(name, ..)| clinic.says(0, "cat sem-uma/pacientes.csv", name));
+    an_extract_without_the_last_log_files_ends_earlier(clinic).await;
+}
+
+async fn an_extract_without_the_last_log_files_ends_earlier(clinic: &Clinic) {
+    // An extract prints whole seconds.
+    clinic.output(0, "plantao backup attach cortado && ls cortado/archive/*/log/* >cortado.antes && sleep 2");
+    clinic.add_records(1).await;
+    clinic.output(0, "plantao backup attach cortado");
+    let end = |out| {
+        let extract = format!("plantaod extract --from cortado --recovery-file papel.txt --accept-loss --out {out}");
+        clinic.output(0, &format!("{extract} | grep 'holds what happened up to'")).stdout
+    };
+    let whole = end("inteiro");
+    clinic.output(0, "ls cortado/archive/*/log/* | grep -vxFf cortado.antes | xargs rm");
+    assert!(end("encurtado") < whole);
 }
 
 pub(crate) async fn a_pause_is_told_and_other_nodes_fill_its_gap(clinic: &mut Clinic) {

@@ -83,7 +83,10 @@ impl Extract {
         state.write(changes);
         let lacks = Lacks::of(&sources, &replayed, &ChunkScan::default())?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
-        let until_ms = sources.newest().until_ms.min(self.archive.at.unwrap_or(i64::MAX));
+        // After a loss, the rows are known to be whole only up to their last change.
+        let whole_ms =
+            if sources.check_loss()?.is_empty() { self.archive.at } else { Some(replayed.time.millis() + 1) };
+        let until_ms = sources.newest().until_ms.min(whole_ms.unwrap_or(i64::MAX));
         let source = Source {
             cluster: sources.cluster(),
             root: RootKey::from_bytes(&sources.root().to_bytes()),
