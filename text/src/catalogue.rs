@@ -24,8 +24,8 @@ macro_rules! files {
 files! {
     "words" "audit" "backup" "change" "claim" "cli" "client" "code" "computer" "deadline" "demo" "drill" "erasure" "event"
     "gap" "gateway" "health" "help" "image" "import" "install" "intake" "keys" "lead" "link" "lock" "member" "outbox" "pki"
-    "privacy" "process" "quorum" "raft" "relay" "request" "rule" "server" "service" "store" "system" "todo" "undo"
-    "upgrade"
+    "privacy" "process" "quorum" "raft" "relay" "request" "rule" "server" "service" "startup" "store" "system" "todo"
+    "undo" "upgrade"
 }
 
 static LOCAL: OnceLock<Lang> = OnceLock::new();

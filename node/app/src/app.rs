@@ -25,7 +25,7 @@ use anyhow::Context;
 use futures_util::future::BoxFuture;
 use plantao_client_core::transport::Network;
 use plantao_domain::{JournalId, NodeId, rows};
-use plantao_message::Phrase;
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::random;
 use plantao_node_data::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
 use plantao_node_data::drill::Drills;
@@ -188,7 +188,7 @@ impl App {
                 OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
             ),
         });
-        requests.install_keys().context("the keys of the cluster cannot be read from the state")?;
+        requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
         // Before any call is served, so that no desk misses what it entered. If this fails, the delivery tries again and says why.
         if !core.keyring.is_sealed() {
             let _ = requests.load_outbox().await;
@@ -413,7 +413,7 @@ async fn bind(
 ) -> anyhow::Result<Acceptor> {
     Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server())
         .await
-        .with_context(|| format!("the {plane} port cannot be opened; is another node running here?"))
+        .with_context(|| text!("startup-port-unusable", plane))
 }
 
 /// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
@@ -431,11 +431,9 @@ fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {
         fresh_id: JournalId::from_bytes(random(&*core.entropy)),
         seal: Box::new(move |id| JournalSeal::new(seal, id)),
     })
-    .context(
-        "the read audit journal cannot be opened; moving its directory away lets the node start, but loses its entries",
-    )?;
+    .context(Phrase("startup-journal-unusable"))?;
     let known = rows::journal_last(&*core.state, core.identity.node, journal.id())
-        .context("the node's database cannot be read")?;
-    journal.continue_after(known).context("the read audit journal cannot be kept")?;
+        .context(Phrase("startup-database-unreadable"))?;
+    journal.continue_after(known).context(Phrase("startup-journal-unwritable"))?;
     Ok(journal)
 }

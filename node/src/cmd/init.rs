@@ -95,7 +95,7 @@ pub(super) async fn begin_with(
     let data = DataDir::new(&config.node.data_dir);
     data.create().context(Phrase("server-data-directory-cannot-made"))?;
     let lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
+    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     ensure!(!data.restoring().exists(), Phrase("server-restore-interrupted-here"));
     let cost = passphrase_cost(config)?;
 

@@ -182,7 +182,7 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let data = DataDir::new(&config.node.data_dir);
     data.create().context(Phrase("server-data-directory-cannot-made"))?;
     let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
+    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     // Everything that can be refused is looked at before the token is spent.
     slot_secret(config, &config.slots.storage)?;
     if let Some(root) = &config.slots.root {

@@ -91,8 +91,7 @@ pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotS
 /// # Errors
 /// The configured memory is outside the range that Argon2 accepts.
 pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
-    PassphraseCost::with_memory_kib(config.slots.passphrase_memory_kib)
-        .context("slots.passphrase_memory is outside the range that key derivation supports")
+    PassphraseCost::with_memory_kib(config.slots.passphrase_memory_kib).context(Phrase("startup-passphrase-memory"))
 }
 
 /// Loads the configured certificates.
@@ -113,7 +112,7 @@ pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<
 fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
     NodeIdentity::load(&data.identity()).map_err(|error: IdentityError| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("{} is not a node's directory; {help}", data.root().display()))
+        anyhow::Error::new(error).context(text!("startup-no-node", data = data.root(), help))
     })
 }
 
@@ -139,10 +138,10 @@ fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> any
     if !file.exists() {
         return Ok(None);
     }
-    let loaded = file.load().context("the root key slot cannot be read; restore it with the recovery key")?;
+    let loaded = file.load().context(Phrase("startup-root-slot-unreadable"))?;
     loaded.slot.open_root(identity.cluster, identity.node, secret).map(Some).map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the root key slot cannot be decrypted; {help}"))
+        anyhow::Error::new(error).context(text!("startup-root-slot-undecrypted", help))
     })
 }
 
@@ -211,18 +210,14 @@ impl Core {
             // Fail before taking the lock, or a missing directory would be reported as a failure to lock.
             load_identity(&data)?;
         }
-        let lock = data.lock().context("the data directory is in use, or cannot be locked")?;
+        let lock = data.lock().context(Phrase("startup-directory-in-use"))?;
         let identity = load_identity(&data)?;
         recovery::check(&data).map_err(refused)?;
         match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
-            other => bail!(
-                "the certificate says {other}, but this directory is node {} of {}: issue spiffe://{}/node/{}",
-                identity.node,
-                identity.cluster_name,
-                identity.cluster_name,
-                identity.node
-            ),
+            other => {
+                bail!(text!("startup-other-certificate", other, node = identity.node, cluster = identity.cluster_name))
+            }
         }
         let levels = Arc::new(Levels::of(config.upgrade.level_max, data.identity(), identity.clone()));
         levels.check_mark().map_err(too_old)?;
@@ -263,7 +258,7 @@ impl Core {
             levels,
         })
         .await
-        .context("replication does not start")?;
+        .context(Phrase("startup-no-replication"))?;
         consensus.follow_floor(tls.floor().clone());
         let forwarder = Forwarder::new(consensus.clone(), us, channels.clone(), entropy.clone());
         let succession = Succession::new(consensus.clone(), us, channels.clone());
@@ -349,7 +344,7 @@ fn unseal(
     let Some(source) = &config.slots.root else { return Ok(None) };
     let secret = slot_secret(config, source)?;
     if let Some(root) = root_key(data, identity, &secret)? {
-        keyring.unseal(root).context("the root key is not this cluster's")?;
+        keyring.unseal(root).context(Phrase("startup-foreign-root-key"))?;
     }
     let wrapping = (secret, passphrase_cost(config)?);
     Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
@@ -357,7 +352,7 @@ fn unseal(
 
 /// Adds to a startup error its code and the remedy.
 fn cannot_start(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
-    error.into().context(format!("this node cannot start (PLT-{code}); {}", code::fix(code)))
+    error.into().context(text!("startup-refused", code, remedy = code::fix(code)))
 }
 
 fn too_old(error: LevelError) -> anyhow::Error {
@@ -390,10 +385,7 @@ async fn open_recognition(
     let opening = plantao_node_base::work::blocking(move || {
         RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy)
     });
-    opening
-        .await
-        .context("recording this start was interrupted")?
-        .context("this start cannot be recorded: the data directory cannot be written")
+    opening.await.context(Phrase("startup-count-interrupted"))?.context(Phrase("start-count-unwritable"))
 }
 
 /// Announces this start to the voters, and fails if a peer reports a newer incarnation. This must happen before Raft starts, or
@@ -407,7 +399,7 @@ async fn announce_start(
     recognition: &RollbackDetector,
     channels: &PeerChannels,
 ) -> anyhow::Result<()> {
-    let known = offline::membership_of_state(&state.meta().membership).context("the membership cannot be read")?;
+    let known = offline::membership_of_state(&state.meta().membership).context(Phrase("startup-members-unreadable"))?;
     let unapplied = offline::unapplied_membership(log, state.meta().applied).await;
     let voters = unapplied.as_ref().or(known.as_ref()).map(|membership| membership.voters()).unwrap_or_default();
     let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);

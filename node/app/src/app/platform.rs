@@ -4,6 +4,7 @@
 use super::opening::log_identity;
 use anyhow::Context;
 use plantao_client_core::transport::Network;
+use plantao_message::Phrase;
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SharedEntropy, SystemEntropy};
 use plantao_node_store::chunks::FileObserver;
@@ -88,7 +89,7 @@ impl Storage {
         match self {
             Self::Disk | Self::Engines(_) => {
                 let wal = Wal::create(data, log_identity(identity), seal, WalOptions::default());
-                drop(wal.context("the Raft log cannot be created")?);
+                drop(wal.context(Phrase("startup-log-not-created"))?);
             }
             Self::Foreign(_) => {}
         }
@@ -100,7 +101,7 @@ impl Storage {
         match self {
             Self::Disk | Self::Engines(_) => Wal::open(data, log_identity(us), seal.clone(), WalOptions::default())
                 .map(Log::Wal)
-                .context("the log cannot be trusted, so this node does not vote"),
+                .context(Phrase("startup-log-untrusted")),
             Self::Foreign(store) => Ok(Log::Foreign(store.log())),
         }
     }

@@ -7,6 +7,7 @@ use super::unserved::refuse_until_served;
 use crate::config::Config;
 use anyhow::Context;
 use plantao_client_core::transport::Stream;
+use plantao_message::Phrase;
 use plantao_node_data::archive::PeerArchiveService;
 use plantao_node_data::images::chunk_service::PeerChunkService;
 use plantao_node_data::images::repositories::Repositories;
@@ -70,7 +71,7 @@ impl App {
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        leases.load(None).context("the leases of certificates cannot be read from the state")?;
+        leases.load(None).context(Phrase("startup-leases-unreadable"))?;
         self.tasks.supervise(Task::Leases, move || leases.clone().run());
         let join = JoinServer::new(
             self.gate(),

@@ -16,6 +16,7 @@ use super::relay::{HEALTH, Relay, find_target, progress};
 use super::storage::{Rows, reach_log};
 use crate::config::Config;
 use anyhow::{Context, bail};
+use plantao_message::{Phrase, text};
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
@@ -69,15 +70,15 @@ pub(super) async fn open(
                 Some(_) => return Err(stopped.into()),
                 None => verification.await,
             },
-            task = report.fatal() => bail!("the background task {} failed", task.name()),
+            task = report.fatal() => bail!(text!("startup-task-failed", task = task.name())),
         };
-        rows = match verified.context("verifying the rows was interrupted")? {
+        rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
             Ok(()) => {
                 let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
                 info!(took_ms, "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
                 let reaching = plantao_node_base::work::blocking(move || reach_log(&log, &snapshots, &*state));
-                reaching.await.context("the search for missing log entries was interrupted")?;
+                reaching.await.context(Phrase("startup-search-interrupted"))?;
                 core.consensus.set_elections(true);
                 if !is_left_behind(&core).await {
                     return Ok((core, Some(early)));
@@ -85,7 +86,7 @@ pub(super) async fn open(
                 info!("no leader answers: replication starts anew, to apply what the log says is committed");
                 Rows::First
             }
-            Err(VerifyError::File(error)) => return Err(error).context("the state cannot be verified"),
+            Err(VerifyError::File(error)) => return Err(error).context(Phrase("startup-state-unverified")),
             Err(VerifyError::Distrust(reason)) => {
                 error!(%reason, "the rows are others than were written: they are set aside and rebuilt, and replication starts anew");
                 Rows::Rebuild(reason)
@@ -119,7 +120,7 @@ async fn let_go(core: Core) -> anyhow::Result<()> {
     let until = Instant::now() + STATE_RELEASE_TIME_MAX;
     while state.strong_count() > 0 {
         if Instant::now() >= until {
-            bail!("the state has to be opened again and is still in use; start the node again");
+            bail!(Phrase("startup-state-in-use"));
         }
         sleep(STARTUP_POLL_INTERVAL).await;
     }

@@ -136,12 +136,12 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
     let level = plantao_node_base::work::blocking(reaching)
         .await
         .context(CUT_OFF)?
-        .context("the node's database cannot be read")?;
+        .context(Phrase("startup-database-unreadable"))?;
     Ok(Opened { snapshots, state: opened.store, log, level, verification: None })
 }
 
-const CUT_OFF: &str = "opening the storage was interrupted";
-const UNUSABLE: &str = "the state cannot be opened or rebuilt";
+const CUT_OFF: Phrase = Phrase("startup-opening-interrupted");
+const UNUSABLE: Phrase = Phrase("startup-state-unusable");
 
 /// Whether Raft can start before any row is verified: the state needs no conversion, snapshot installation or new snapshot, and
 /// another member exists to lead and to serve requests.
