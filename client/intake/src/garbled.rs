@@ -140,7 +140,8 @@ fn judge(before: &str, letter: char, after: &str) -> Sign {
         '…' => odd_if(!previous.is_alphanumeric()),
         '–' | '—' | '€' | '£' => odd_if(follows_letter || precedes_letter),
         'µ' => odd_if(follows_letter || !"glLmU".contains(next) || after.starts_with("gu")),
-        '±' | '²' | '³' | '½' | '×' | '®' | '©' | '´' => Sign::Harmless,
+        '²' | '³' => odd_if(!previous.is_alphanumeric()),
+        '±' | '½' | '×' | '®' | '©' | '´' => Sign::Harmless,
         'ä' => odd_if(next == 'e'),
         'ï' if matches!(next, 'e' | 'o') => Sign::Odd,
         'ß' => odd_if(!"aeiou".contains(previous)),
@@ -183,6 +184,11 @@ pub(crate) mod tests {
                 assert_eq!([line_of(&windows(&text)), line_of(text.as_bytes())], [None; 2], "{word}");
             }
         }
+    }
+
+    #[test]
+    fn a_macintosh_comparison_is_no_exponent() {
+        assert_eq!(["Dor ≥ 7", "Carga ≤ 5"].map(|text| line_of(&macintosh(text))), [Some(1); 2]);
     }
 
     #[test]

@@ -1997,4 +1997,4 @@ code-GARBLED = the accents would be garbled, as "João" becomes "JoÆo", so noth
 
 code-FORMATTED_TEXT = this text would say something else without its formatting
     .fix = write the text without formatting in the file of refused rows, and import that file
-    .why = a chart stores plain text. This RTF or HTML has struck-out words or an exponent, or encodes its characters in a way that the import does not read.
+    .why = a chart stores plain text. This RTF or HTML has struck-out or hidden words, a footnote, an exponent or a font of symbols, is cut off, or encodes its characters in a way that the import does not read.

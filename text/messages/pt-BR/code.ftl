@@ -2038,4 +2038,4 @@ code-GARBLED = os acentos ficariam trocados ("João" viraria "JoÆo"), por isso 
 
 code-FORMATTED_TEXT = sem a formatação, este texto diria outra coisa
     .fix = escreva o texto sem formatação no arquivo de linhas recusadas e importe esse arquivo
-    .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou um expoente, ou codifica os caracteres de um modo que a importação não lê.
+    .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou ocultas, nota de rodapé, expoente ou fonte de símbolos, está cortado, ou codifica os caracteres de um modo que a importação não lê.

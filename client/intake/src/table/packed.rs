@@ -41,12 +41,18 @@ pub(super) fn names(cell: &str) -> String {
 
 /// The cell as plain text. The paths of the images that it names are added to `images`.
 pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<String, Fault> {
-    // A style that strikes words out would vanish with its tag.
-    if cell.contains("line-through") {
+    if has_meaning_in_its_style(cell) {
         return Err(Fault::FormattedText);
     }
     let plain = || super::rtf::text(cell).unwrap_or_else(|| Ok(without_html(cell)));
     unpack(cell).map_or_else(plain, |value| Ok(describe(&value, images)))
+}
+
+/// Whether an HTML tag strikes words out or chooses a font of symbols. Either would vanish with its tag.
+fn has_meaning_in_its_style(cell: &str) -> bool {
+    let mut tags = cell.split('<').skip(1).filter_map(|piece| Some(piece.split_once('>')?.0.to_ascii_lowercase()));
+    cell.contains("line-through")
+        || tags.any(|tag| tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings")))
 }
 
 /// The recursion is bounded, because the JSON parser limits the depth.

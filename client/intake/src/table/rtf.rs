@@ -2,9 +2,37 @@
 
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
+use std::collections::BTreeSet;
 
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
+
+/// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
+#[derive(Default)]
+struct Fonts {
+    of_symbols: BTreeSet<i32>,
+    default: i32,
+    current: i32,
+    /// The font of each enclosing group.
+    outer: Vec<i32>,
+}
+
+impl Fonts {
+    fn follow(&mut self, word: &str, number: Option<i32>) {
+        match (word, number) {
+            ("deff", Some(font)) => (self.default, self.current) = (font, font),
+            ("f", Some(font)) => self.current = font,
+            ("plain", _) => self.current = self.default,
+            ("fcharset", Some(2)) | ("ftech", _) => _ = self.of_symbols.insert(self.current),
+            _ => {}
+        }
+    }
+
+    /// Spaces and the bullet of a list look the same in every font.
+    fn changes(&self, letter: char) -> bool {
+        self.of_symbols.contains(&self.current) && !letter.is_whitespace() && letter != '·'
+    }
+}
 
 /// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
 pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
@@ -13,29 +41,33 @@ pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
+    let mut fonts = Fonts::default();
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
         let mut is_unicode = false;
         let letter = match next {
             '{' => {
                 depth += 1;
+                fonts.outer.push(fonts.current);
                 None
             }
             '}' => {
                 hidden_from.take_if(|from| *from == depth);
                 depth = depth.saturating_sub(1);
+                fonts.current = fonts.outer.pop().unwrap_or(fonts.default);
                 None
             }
             '\r' | '\n' => None,
             '\\' => {
                 let (word, number) = control(&mut rest);
                 is_unicode = word == "u";
+                fonts.follow(word, number);
                 hidden_from = hidden_from.or(TABLES.contains(&word).then_some(depth));
                 has_other_code_page |=
                     matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
                 has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
                 let misleads = match word {
-                    "strike" | "striked" | "deleted" => number != Some(0),
+                    "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
                     "super" => {
                         plain.ends_with(|it: char| it.is_ascii_digit())
                             && rest.starts_with(|it: char| it.is_ascii_digit() || it == '-')
@@ -53,10 +85,14 @@ pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
         if let Some(letter) = letter.filter(|_| hidden_from.is_none())
             && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
         {
+            if fonts.changes(letter) {
+                return Some(Err(Fault::FormattedText));
+            }
             plain.push(letter);
         }
     }
-    Some(Ok(plain.trim().to_owned()))
+    // An export may have cut a long note off.
+    Some(if depth == 0 { Ok(plain.trim().to_owned()) } else { Err(Fault::FormattedText) })
 }
 
 /// Takes a control word with its number, or a control symbol.

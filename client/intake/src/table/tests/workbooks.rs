@@ -79,6 +79,10 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\mac Press\'8bo}",
         r"{\rtf1\ansi\ansicpg850 Press\'c6o}",
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
+        r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}TENS 100 {\f1 m}s}",
+        r"{\rtf1 Joelho{\footnote evitar carga}}",
+        r"{\rtf1 Flex\'e3o do joe",
+        "<p>100 <font face=Symbol>m</font>s</p>",
         "<p>Usa <span style='text-decoration: line-through'>dipirona</span></p>",
     ] {
         assert_eq!(note(cell), ["2 FormattedText"], "{cell}");
@@ -86,6 +90,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
     for cell in [
         r"{\rtf1\ansi\ansicpg1252\uc1{\stylesheet{\strike x}}\strike0 Press\'e3o em 2 m\super 2}",
         r"{\rtf1\ansi\ansicpg1250 Press\u227\'61o}",
+        r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}{\f1\'b7\tab}Gelo}",
         "<p>Usa <s>dipirona</s></p>",
     ] {
         assert_eq!(note(cell), note("Texto simples"), "{cell}");
