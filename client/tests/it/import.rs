@@ -110,6 +110,7 @@ async fn each_bad_line_is_told_with_its_reason_and_the_good_ones_are_taken() {
         path,
         "patients.ndjson",
         &[
+            "\u{feff}".as_bytes(),
             good.as_bytes(),
             nul.as_bytes(),
             bidi.as_bytes(),

@@ -138,7 +138,8 @@ fn name(text: &str) -> Result<String, &'static str> {
 
 fn quota_bytes(text: &str) -> Result<u64, &'static str> {
     let bytes = ParseOptions::default().short_units(UnitSystem::Iec).parse(text).ok().map(|size| size.as_u64());
-    bytes.filter(|bytes| *bytes >= QUOTA_BYTES_MIN).ok_or(Phrase("cli-size-of-at-least-1mib").local())
+    // The library gives the largest number for a size that overflows.
+    bytes.filter(|bytes| (QUOTA_BYTES_MIN..u64::MAX).contains(bytes)).ok_or(Phrase("cli-size-of-at-least-1mib").local())
 }
 
 fn span_ms(text: &str) -> Option<u64> {

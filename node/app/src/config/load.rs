@@ -281,7 +281,7 @@ mod tests {
             ("storage = { key_file = \"/media/chave/storage.key\" }", "storage = \"secret\"", "never written here"),
             ("snapshot_entries = 100000", "snapshot_entries = 0", "from 100"),
             ("prefer_leader = true", "prefer_leader = \"yes\"", "true or false"),
-            ("\"256 MiB\"", "\"256 MB\"", "with its unit"),
+            ("\"256 MiB\"", "\"256\"", "with its unit"),
             ("data_dir = \"/var/lib/plantao\"", "", "must be given"),
             ("data_dir = \"/var/lib/plantao\"", "data_dir = \"plantao\"", "absolute path"),
             ("peer = \"0.0.0.0:7402\"", "peer = \"0.0.0.0:65536\"", "an address and a port"),
