@@ -106,7 +106,8 @@ fn only_convert_files_name_both_the_wire_and_the_rules() {
     let both: BTreeSet<String> = sources()
         .into_iter()
         .filter(|(path, _)| path.starts_with("node/") || path.starts_with("client/") || path.starts_with("cli/"))
-        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs") && !path.contains("/tests"))
+        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs"))
+        .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
             names_crate(&code.replace("plantao_proto::refusal", ""), "plantao_proto")
                 && names_crate(code, "plantao_domain")

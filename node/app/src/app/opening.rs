@@ -385,7 +385,7 @@ async fn open_recognition(
     let opening = plantao_node_base::work::blocking(move || {
         RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy)
     });
-    opening.await.context(Phrase("startup-count-interrupted"))?.context(Phrase("start-count-unwritable"))
+    opening.await.context(Phrase("startup-count-interrupted"))?.context(Phrase("startup-count-unwritable"))
 }
 
 /// Announces this start to the voters, and fails if a peer reports a newer incarnation. This must happen before Raft starts, or

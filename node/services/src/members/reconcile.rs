@@ -5,7 +5,6 @@ use super::departures::Departures;
 use super::judge::{Files, Refusal, RemovalUrgency, Verdict, judge, judge_absence};
 use super::lost_outboxes::LostOutboxes;
 use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, answers, plan, wanted};
-use crate::monitoring::claims::Claims;
 use crate::monitoring::links;
 use plantao_client_core::identity::Identity;
 use plantao_domain::layout::{self, MemberChange, Preview, ReleaseMember, Standing};
@@ -150,11 +149,17 @@ impl Members {
         Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
     }
 
-    /// Refuses the maintenance of `node` unless the others can carry on without it, by the evidence in `claims`.
-    pub(crate) fn check_absence(&self, node: u64, claims: &Claims) -> Result<(), Refusal> {
+    /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters are no spares, and the
+    /// `units` can write for a patient.
+    pub(crate) fn check_absence(
+        &self,
+        node: u64,
+        unproved: BTreeSet<u64>,
+        units: &BTreeSet<u64>,
+    ) -> Result<(), Refusal> {
         let (status, consensus) = (self.leading()?, self.requests.consensus());
         let topology = links::topology(consensus, &status, &links::known(consensus, &status));
-        judge_absence(&status, topology.with_unfit(claims.unproved(&status)?), &claims.serving_units(&status)?, node)
+        judge_absence(&status, topology.with_unfit(unproved), units, node)
     }
 
     /// Returns how long a node with the last index `matched` has been behind. Returns `None` if that is longer than the samples

@@ -4,7 +4,7 @@ mod convert;
 
 use crate::api::convert::status as status_of;
 use crate::lead::{self, ForcedElection};
-use crate::members::Members;
+use crate::members::{Members, Refusal};
 use crate::monitoring::claims::Claims;
 use plantao_node_base::work;
 use plantao_node_data::requests::Requests;
@@ -35,6 +35,11 @@ impl LeadServices {
     /// `forced` is shared with the task that records changes of leader.
     pub fn new(requests: Requests, forced: ForcedElection, members: Members, claims: Claims) -> Self {
         Self { requests, forced, members, claims }
+    }
+
+    fn check_absence(&self, node: u64) -> Result<(), Refusal> {
+        let status = self.requests.consensus().status();
+        self.members.check_absence(node, self.claims.unproved(&status)?, &self.claims.serving_units(&status)?)
     }
 }
 
@@ -82,7 +87,7 @@ impl rpc::admin::LeadService for LeadServices {
         let change =
             convert::change_of(request.change, self.requests.clock().now()).map_err(|error| status_of(&error))?;
         if let Some(node) = convert::absent_node(&request) {
-            self.members.check_absence(node, &self.claims).map_err(|refusal| super::members::refused(&refusal))?;
+            self.check_absence(node).map_err(|refusal| super::members::refused(&refusal))?;
         }
         tracing::info!(?change, "an operator changes the leadership policy");
         let changed = lead::change_policy(&self.requests, actor, change, request.reason).await;
