@@ -49,6 +49,17 @@ pub(crate) fn is_garbled(name: &str) -> bool {
     tally.garbled_line().is_some()
 }
 
+/// Whether the escapes of an RTF or HTML `cell` gave a garbled `text`. The check of a whole file sees them as ASCII.
+/// `&#150;` is a dash in a browser, but an invisible control character here, which would turn "10–15" into "1015".
+pub(crate) fn has_garbled_escapes(cell: &str, text: &str) -> bool {
+    let is_garbled = |text: &str| {
+        let mut tally = Tally { is_unicode: true, ..Tally::default() };
+        tally.add(text, 0);
+        tally.garbled_line().is_some() || text.contains(|letter| ('\u{80}'..='\u{9f}').contains(&letter))
+    };
+    text != cell && is_garbled(text) && !is_garbled(cell)
+}
+
 #[derive(Default)]
 struct Tally {
     /// A Unicode text is garbled only if a program opened a garbled file and saved it again, so only a majority proves that.

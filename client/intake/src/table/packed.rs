@@ -1,6 +1,7 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
 use crate::fault::Fault;
+use crate::garbled;
 use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
@@ -45,7 +46,8 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<String, Fault
         return Err(Fault::FormattedText);
     }
     let plain = || super::rtf::text(cell).unwrap_or_else(|| Ok(without_html(cell)));
-    unpack(cell).map_or_else(plain, |value| Ok(describe(&value, images)))
+    let text = unpack(cell).map_or_else(plain, |value| Ok(describe(&value, images)))?;
+    if garbled::has_garbled_escapes(cell, &text) { Err(Fault::FormattedText) } else { Ok(text) }
 }
 
 /// Whether an HTML tag strikes words out or chooses a font of symbols. Either would vanish with its tag.

@@ -82,6 +82,8 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}TENS 100 {\f1 m}s}",
         r"{\rtf1 Joelho{\footnote evitar carga}}",
         r"{\rtf1 Flex\'e3o do joe",
+        r"{\rtf1\ansi Flex\'c6o do p\'82}",
+        "\"<p>Repetir 10&#150;15 vezes</p>\"",
         "<p>100 <font face=Symbol>m</font>s</p>",
         "<p>Usa <span style='text-decoration: line-through'>dipirona</span></p>",
     ] {
