@@ -1,4 +1,4 @@
-//! What the client library and the importer both know about files. This crate has no network stack, so the readers can use it.
+//! File formats that both the client library and the importer read. This crate has no network stack, so the readers can use it.
 #![warn(missing_docs)]
 
 pub mod dicom;
