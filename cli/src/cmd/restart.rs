@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's pages follow it
-//! for each: are the voters well? ─► order ─► another run answers ─► it has caught up, and has its key ─► it stays up
+//! for each: can the others carry on? ─► order ─► another run answers ─► it has caught up, and has its key ─► it stays up
 //! ```
 
 use super::processes::{Machine, Machines};
@@ -12,11 +12,13 @@ use crate::failure::Failure;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
+use plantao_client::topology::Topology;
 use plantao_client::{Cluster, Error};
 use plantao_message::{Phrase, Text};
-use plantao_proto::admin::v1::{NodeRole, Process, RestartProcessRequest};
+use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
 use plantao_text::{Lang, say};
 use serde_json::{Map, json};
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -105,18 +107,31 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
 }
 
 fn announce(steps: &[Step<'_>], machines: &Machines, session: &Session) {
-    let (lang, hubs) = (session.out.lang, machines.status.hubs());
+    let lang = session.out.lang;
     session.advise(&say!(
         lang,
         "process-plan",
         names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
     ));
     for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.machine.member) {
-        let is_needed = member.role() != NodeRole::Learner && machines.status.spare_voters() == Some(0);
-        if is_needed || hubs.iter().any(|hub| hub.name == member.name) {
+        let answers = machines.all.iter().filter_map(|machine| Some(&machine.answer.as_ref()?.1));
+        if is_needed(member.node_id, &machines.status, answers) {
             session.advise(&say!(lang, "process-pauses", name = member.name));
         }
     }
+}
+
+/// Whether the others cannot carry on without `node`. The CLI applies the rule of a maintenance itself, because the leader still
+/// runs the former version during an upgrade.
+fn is_needed<'a>(node: u64, status: &Status, answers: impl Iterator<Item = &'a GetStatusResponse>) -> bool {
+    let ids = |is_meant: &dyn Fn(&Member) -> bool| {
+        BTreeSet::from_iter(status.members().filter(|it| is_meant(it)).map(|it| it.node_id))
+    };
+    let running = ids(&|it| it.node_id == node || status.is_working(it.node_id));
+    let links = answers.filter(|own| own.leader_id == own.node_id).flat_map(|leader| &leader.links);
+    let topology = Topology::new(ids(&|it| it.role() != NodeRole::Learner), &running, links);
+    let units = ids(&|it| it.keyed && status.can_rely_on(it.node_id));
+    topology.with_unfit(ids(&|it| !status.can_rely_on(it.node_id))).need_of(node, &units).is_some()
 }
 
 impl Step<'_> {
@@ -202,13 +217,15 @@ impl Run<'_> {
     async fn ready_run(&self, step: &Step<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.machine.member);
         if step.is_node() && !self.args.force {
-            let now = self.look().await.ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
+            let asked = status::ask(self.cluster).await;
+            let now = Status::merge(&asked).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
             if now.is_paused() {
                 return Err(say!(lang, "process-in-pause"));
             }
             let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
             let unwell = Vec::from_iter(others.filter(|it| !now.is_working(it.node_id)).map(|it| it.name.as_str()));
-            if !unwell.is_empty() {
+            // With all voters well, waiting cannot help: the cluster always needs this node, and the plan has said so.
+            if !unwell.is_empty() && is_needed(own.node_id, &now, asked.iter().flat_map(|one| &one.answer)) {
                 return Err(say!(lang, "process-unsafe-now", names = unwell.join(", ")));
             }
         }
@@ -247,11 +264,8 @@ impl Run<'_> {
     async fn works(&self, step: &Step<'_>) -> bool {
         !step.is_node()
             || !step.had_worked
-            || self.look().await.is_some_and(|now| now.is_working(step.machine.member.node_id))
-    }
-
-    async fn look(&self) -> Option<Status> {
-        Status::merge(&status::ask(self.cluster).await)
+            || Status::merge(&status::ask(self.cluster).await)
+                .is_some_and(|now| now.is_working(step.machine.member.node_id))
     }
 
     async fn process_now(&self, step: &Step<'_>) -> Option<Process> {

@@ -22,6 +22,17 @@ pub struct Hub {
     pub strands: Option<Vec<u64>>,
 }
 
+/// Why the others cannot carry on while a node is off.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Need {
+    /// No majority would work.
+    Majority,
+    /// These nodes would be cut off from the majority.
+    Relay(Vec<u64>),
+    /// No other unit could write for a patient.
+    Unit,
+}
+
 /// The running nodes and the links between them that need no relay.
 #[derive(Clone, Debug)]
 pub struct Topology {
@@ -97,6 +108,17 @@ impl Topology {
     #[must_use]
     pub fn survives(&self, node: u64) -> bool {
         self.survives_any(0, &mut vec![node])
+    }
+
+    /// Returns why the others cannot carry on while `node` is off, for a maintenance or a restart. The node stays a member, so
+    /// its vote still counts towards the size of a majority. `units` are the nodes that can write for a patient.
+    #[must_use]
+    pub fn need_of(&self, node: u64, units: &BTreeSet<u64>) -> Option<Need> {
+        if !self.survives(node) {
+            return Some(Need::Majority);
+        }
+        let stranded = self.hubs().into_iter().find(|hub| hub.node == node).and_then(|hub| hub.strands);
+        stranded.map(Need::Relay).or_else(|| units.iter().all(|unit| *unit == node).then_some(Need::Unit))
     }
 
     fn counts(&self, node: &u64) -> bool {

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! promote, demote, remove, replace ─► asked as a trial ─► plan, question ─► decided ─► steps, until they are done
-//! add NAME, replace --invite ─► an invitation or a request file ─► admission ─► plantaod join
+//! add NAME, replace --invite or --request ─► an invitation or a request file ─► admission ─► plantaod join
 //! add, reinit, replace without --with ─► token ─► plantaod join
 //! ```
 
@@ -27,7 +27,7 @@ use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
 use plantao_message::{Phrase, text};
-use plantao_proto::admin::v1::{GetMembersResponse, NodeStanding, Standing};
+use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, NodeStanding, Standing};
 use plantao_text::say;
 use std::collections::BTreeMap;
 use view::{Picture, View};
@@ -108,10 +108,14 @@ fn view<'a>(session: &'a Session, label: &'a str) -> View<'a> {
 async fn picture(cluster: &Cluster, session: &Session) -> Result<Picture, Failure> {
     let members = if session.global.stale { newest_members(cluster).await? } else { leader(cluster).await?.1 };
     let statuses = status::ask(cluster).await;
-    let spare_by_links = Status::merge(&statuses).and_then(|status| status.spare());
+    let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
+    let spare = |changes: &[MemberChange]| {
+        Status::merge(&statuses).and_then(|status| status.after(changes).spare()).unwrap_or(0)
+    };
+    let may_lose = (spare(&[]), spare(&steps));
     let statuses = statuses.into_iter().filter_map(|asked| asked.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
-    Ok(Picture { members, versions, spare_by_links })
+    Ok(Picture { members, versions, may_lose })
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.

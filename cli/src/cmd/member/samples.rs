@@ -53,7 +53,8 @@ fn members() -> GetMembersResponse {
 
 fn picture(members: GetMembersResponse) -> Picture {
     let versions = BTreeMap::from([(1, "0.1.0".to_owned()), (2, "0.1.0".to_owned()), (3, "0.1.0".to_owned())]);
-    Picture { members, versions, spare_by_links: None }
+    let spare = usize::from(members.steps.is_empty());
+    Picture { members, versions, may_lose: (spare, spare) }
 }
 
 fn under_way() -> GetMembersResponse {

@@ -33,8 +33,8 @@ pub(super) struct View<'a> {
 pub(super) struct Picture {
     pub(super) members: GetMembersResponse,
     pub(super) versions: BTreeMap<u64, String>,
-    /// How many nodes may fail given the links between them. This can be fewer than the number of voters allows.
-    pub(super) spare_by_links: Option<usize>,
+    /// How many nodes may fail as `status` counts them, now and once the steps are done.
+    pub(super) may_lose: (usize, usize),
 }
 
 fn waits(step: &MemberStep) -> Text {
@@ -61,10 +61,6 @@ pub(super) fn steps(members: &GetMembersResponse, lang: Lang) -> Vec<String> {
         format!("{}: {}", name(step.node_id), lang.say(waits))
     };
     members.steps.iter().map(told).collect()
-}
-
-const fn may_lose(voters: usize) -> usize {
-    voters.saturating_sub(1) / 2
 }
 
 fn state_name(state: StepState) -> &'static str {
@@ -186,7 +182,7 @@ impl Picture {
             lang,
             "member-becomes",
             voters = change(now.0, then.0),
-            may_lose = change(may_lose(now.0), may_lose(then.0)),
+            may_lose = change(self.may_lose.0, self.may_lose.1),
             sites = change(now.1, then.1)
         )];
         footer.extend(steps(&self.members, lang));
@@ -201,10 +197,9 @@ impl Picture {
         let rows = nodes.iter().map(row).collect();
         let table = Table { title: Some(self.title(view)), footer, ..Table::new(columns, rows) };
         let mut head = self.head();
-        let figures =
-            |(voters, sites): (usize, usize)| json!({"voters": voters, "may_lose": may_lose(voters), "sites": sites});
-        head.insert("now".into(), figures(now));
-        head.insert("after".into(), figures(then));
+        let figures = |(voters, sites): (usize, usize), may_lose: usize| json!({"voters": voters, "may_lose": may_lose, "sites": sites});
+        head.insert("now".into(), figures(now, self.may_lose.0));
+        head.insert("after".into(), figures(then, self.may_lose.1));
         let items = nodes.iter().map(|node| {
             json!({
                 "node_id": node.node_id,
@@ -231,22 +226,10 @@ impl Picture {
         self.members.nodes.iter().filter(|node| node.voter).count()
     }
 
-    /// Returns how many more voters may fail. `None` without a leader, because only a leader knows which nodes answer.
-    fn spare(&self) -> Option<usize> {
-        let leader = self.members.leader_id;
-        let answers = |node: &&NodeStanding| {
-            node.voter && (node.node_id == leader || node.last_contact_ms.is_some_and(|silent| silent <= SILENT_MS))
-        };
-        let answering = self.members.nodes.iter().filter(answers).count();
-        let spare = answering.saturating_sub(self.voters() / 2 + 1).min(self.spare_by_links.unwrap_or(usize::MAX));
-        (leader != 0 && leader == self.members.node_id).then_some(spare)
-    }
-
     fn footer(&self, lang: Lang) -> Vec<String> {
         let voters = self.voters();
         let version = self.members.layout_version;
-        let may_lose = self.spare().unwrap_or(0);
-        let mut footer = vec![say!(lang, "member-voters", voters, may_lose, version)];
+        let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose.0, version)];
         let after = self.members.replace_silent_after_ms;
         if after > 0 {
             let after = plantao_text::span(after);
@@ -272,7 +255,7 @@ impl Picture {
             "leader_id": (self.members.leader_id != 0).then_some(self.members.leader_id),
             "layout_version": self.members.layout_version,
             "voters": voters,
-            "may_lose": self.spare().unwrap_or(0),
+            "may_lose": self.may_lose.0,
             "steps": self.members.steps.iter().map(step).collect::<Vec<_>>(),
             "replace_silent_after_ms": self.members.replace_silent_after_ms,
         });

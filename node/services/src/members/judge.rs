@@ -2,7 +2,7 @@
 //! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
 
 use super::plan::{DesiredMembership, Wait, answers, has_quorum, ready};
-use plantao_client_core::topology::{Topology, crowded_site};
+use plantao_client_core::topology::{Need, Topology, crowded_site};
 use plantao_domain::layout::{MemberChange, Standing};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Rejection, ViewFault};
@@ -142,8 +142,7 @@ pub(super) fn judge(
     Ok(Verdict { crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)), voters, awaited_files })
 }
 
-/// Checks that the others can carry on while `node` is off. The node stays a member, so its vote still counts towards the size of
-/// a majority, and no file is lost. `units` are the nodes that can write for a patient. `status` must be the leader's.
+/// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
 pub(super) fn judge_absence(
     status: &Status,
     topology: Topology,
@@ -153,16 +152,14 @@ pub(super) fn judge_absence(
     let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
     let is_ready = |id: &u64| ready(status, *id) == Wait::Next;
     let topology = topology.with_unfit(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
-    let stranded = topology.hubs().into_iter().find(|hub| hub.node == node).and_then(|hub| hub.strands);
-    let why = if !topology.survives(node) {
-        text!("code-NODE_NEEDED.majority", node = name(node))
-    } else if let Some(others) = stranded {
-        let others = Vec::from_iter(others.into_iter().map(name)).join(", ");
-        text!("code-NODE_NEEDED.relay", node = name(node), others)
-    } else if !units.iter().any(|unit| *unit != node && is_ready(unit)) {
-        text!("code-NODE_NEEDED.unit", node = name(node))
-    } else {
-        return Ok(());
+    let why = match topology.need_of(node, &units.iter().copied().filter(is_ready).collect()) {
+        None => return Ok(()),
+        Some(Need::Majority) => text!("code-NODE_NEEDED.majority", node = name(node)),
+        Some(Need::Relay(others)) => {
+            let others = Vec::from_iter(others.into_iter().map(name)).join(", ");
+            text!("code-NODE_NEEDED.relay", node = name(node), others)
+        }
+        Some(Need::Unit) => text!("code-NODE_NEEDED.unit", node = name(node)),
     };
     Err(Refusal::Needed(why))
 }
