@@ -131,7 +131,10 @@ impl InvitationFlow<'_> {
         self.admission.sign(&applicant, id, &mut answer)?;
         self.admission.record(&applicant, id, &answer).await?;
         self.request.send_modify(|request| {
-            request.answer = answer.encode_to_vec().into();
+            // A host of 0.4.0 has kept its part of the answer, and refuses a field that it does not know.
+            if answer.joined.is_some() {
+                request.answer = answer.encode_to_vec().into();
+            }
             (request.certificate_pem, request.page_certificate_pem) =
                 (answer.certificate_pem, answer.page_certificate_pem);
             self.admission.authority.roots_pem().clone_into(&mut request.roots_pem);
