@@ -18,7 +18,7 @@ use plantao_client::retry::RetryPolicy;
 use plantao_client::shell::shell_word;
 use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
-use plantao_message::{Phrase, Text, text};
+use plantao_message::{Phrase, Text, code, text};
 use plantao_proto::public::v1::{AsOf, Consistency, KeptContent, ReadOptions};
 use plantao_text::say;
 use serde_json::{Map, json};
@@ -226,11 +226,15 @@ impl Session {
     ) -> Result<Exit, Failure> {
         let report = Report { head, ..written_view(self, change, header, &written) };
         match &written {
-            Ok(_) => self.out.report(&report)?,
-            Err(Failure::Rejected(_)) if self.out.format.is_json() => self.out.report(&report)?,
-            Err(_) => {}
+            Ok(done) if !has_kept_other(done) => self.out.report(&report)?,
+            Ok(_) | Err(Failure::Rejected(_)) if self.out.format.is_json() => self.out.report(&report)?,
+            _ => {}
         }
         let written = written?;
+        if has_kept_other(&written) {
+            let why = text!("cli-id-has-other-data", id = change.object).to_string();
+            return Err(Failure::Guard { code: code::ALREADY_EXISTS, why, help: None });
+        }
         if written.unit_is_silent {
             self.advise(&say!(self.out.lang, "outbox-unit-is-silent"));
         }
@@ -250,7 +254,7 @@ impl Session {
         written: Result<Written, Failure>,
     ) -> Result<Exit, Failure> {
         match &written {
-            Ok(done) if !self.out.format.is_json() => {
+            Ok(done) if !self.out.format.is_json() && !has_kept_other(done) => {
                 let (lang, outcome) =
                     (self.out.lang, if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
                 let (outcome, id) = (lang.word(outcome), change.object.to_string());
@@ -328,6 +332,12 @@ fn made_ms(id: Id) -> Option<i64> {
     (bytes[6] >> 4 == 7 && bytes[8] >> 6 == 2).then(|| bytes[..6].iter().fold(0, |ms, byte| ms << 8 | i64::from(*byte)))
 }
 
+/// Whether a creation has stored nothing, because its id has other content. The rules confirm such a write, because they see only
+/// ciphertext.
+fn has_kept_other(written: &Written) -> bool {
+    !written.changed && !written.is_provisional && written.kept_content == KeptContent::Different
+}
+
 fn written_view(session: &Session, change: Change, header: &Header, written: &Result<Written, Failure>) -> Report {
     let lang = session.out.lang;
     let mut value = json!({
@@ -353,13 +363,12 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
                 value["unit_is_silent"] = true.into();
             }
             value["holder_appointment_id"] = written.conflict.map(|held| held.holder.to_string()).into();
-            let word = match (written.changed, written.kept_content) {
+            let word = match written.changed {
                 _ if written.is_provisional => Phrase("outbox-provisional"),
-                (true, _) => Phrase("confirmed"),
-                (false, KeptContent::Different) => Phrase("kept-other"),
-                (false, _) => Phrase("already-so"),
+                true => Phrase("confirmed"),
+                false => Phrase("already-so"),
             };
-            value["differs"] = (word == Phrase("kept-other")).into();
+            value["differs"] = has_kept_other(written).into();
             fields.push((Phrase("outcome"), lang.word(word).into()));
             fields.push((Phrase("id"), change.object.to_string().into()));
             fields.push((Phrase("version"), written.version.to_string().into()));

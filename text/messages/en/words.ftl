@@ -6,7 +6,6 @@ admin-certificate = admin certificate
 admin-endpoints = admin endpoints
 admin-key = admin key
 already-so = already so, nothing changed
-kept-other = NOT stored: this id exists with other data, which was kept
 applied = applied
 appointment = appointment
 arrived = arrived

@@ -6,7 +6,6 @@ admin-certificate = certificado de administração
 admin-endpoints = endereços de administração
 admin-key = chave de administração
 already-so = já estava assim; nada mudou
-kept-other = NÃO gravado: este id já existe com outros dados, que foram mantidos
 applied = aplicado
 appointment = agendamento
 arrived = chegou
