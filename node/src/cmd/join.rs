@@ -19,7 +19,7 @@ use plantao_node_services::join::call_back::{self, Found};
 use plantao_node_services::join::{convert, seeds};
 use plantao_node_store::crypto::slots::SlotPlace;
 use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile, StorageKey, StorageSeal};
-use plantao_node_store::storage::fs::{DataDir, read_bounded};
+use plantao_node_store::storage::fs::{DataDir, read_bounded, write_durably};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::peer::v1::JoinResponse;
 use plantao_proto::refusal::{TEXT_KEY, received, text_in};
@@ -91,22 +91,38 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let text = plantao_client::text_file::decode(&read_bounded(token_file, 4096)?)
         .context(Phrase("server-token-not-text"))?
         .to_string();
+    let data = DataDir::new(&config.node.data_dir);
+    if data.identity().exists() {
+        let identity = NodeIdentity::load(&data.identity())?;
+        let (file, digest) = spent_token(&data, find_token(&text)?);
+        ensure!(
+            identity.name == config.node.name && std::fs::read_to_string(file).is_ok_and(|spent| spent == digest),
+            text!("server-token-differs", data = config.node.data_dir, name = identity.name, node = identity.node)
+        );
+        console.say(Phrase("install-unchanged"));
+        report(&identity, Change::None, console);
+        return Ok(());
+    }
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
         check_reachable_from_member(&config, &paths, peer, find_token(&text)?).await?;
     }
     let ticket = Ticket { paths, peer: peer.clone(), token: text, phrase };
     let joined = join(&config, ticket, &Platform::default()).await?;
-    let identity = &joined.identity;
-    console.say(text!(
-        "server-node-of-cluster-issue-spiffe",
-        node = identity.node,
-        name = identity.name,
-        cluster_name = identity.cluster_name
-    ));
-    install::report(identity, Change::Made, console);
+    report(&joined.identity, Change::Made, console);
     // If this fails, the token is spent and the node is complete except for its root slot.
     joined.rooted.context(Phrase("server-joined-but-recovery-key-did"))
+}
+
+fn report(identity: &NodeIdentity, change: Change, console: Console) {
+    let NodeIdentity { node, name, cluster_name, .. } = identity;
+    console.say(text!("server-node-of-cluster-issue-spiffe", node, name, cluster_name));
+    install::report(identity, change, console);
+}
+
+/// Returns the path and the content of the file that tells a repeated join from one that asks for a new node.
+fn spent_token(data: &DataDir, token: &str) -> (PathBuf, String) {
+    (data.root().join("spent-token"), blake3::hash(token.as_bytes()).to_string())
 }
 
 /// Asks a member whether it can connect back to this node. Other problems are left for the join itself to report.
@@ -204,6 +220,8 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
             bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
         }
     };
+    let (file, digest) = spent_token(&data, token);
+    write_durably(&file, digest.as_bytes())?;
     make_directory(config, joined, phrase, platform)
 }
 

@@ -139,6 +139,13 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     }
     set(network, "moema", "name", "moema");
     network.join(at, &token).await.unwrap();
+    // Only the token that the node has joined with repeats that join.
+    for (token, is_done, words) in [(&*token, true, "\"changed\": false"), ("plt-other", false, "another token")] {
+        fs::write(&file, token).unwrap();
+        let again = network.run("join", network.node("moema"), &[&arguments[..], &["-o", "json"]].concat());
+        let said = text(&again) + &String::from_utf8_lossy(&again.stdout);
+        assert!(again.status.success() == is_done && said.contains(words), "{said}");
+    }
     // The node joined at one address, and starts at another.
     let new = address(FREE + 2, 7402).to_string();
     set(network, "moema", "peer_address", &new);

@@ -55,10 +55,33 @@ fn a_repeated_installation_changes_nothing_and_names_what_differs() {
 
     // The CA drive shows that the cluster exists, also on a server that has lost everything.
     refused(&site, "limpo", &setup, 1, "plantao member replace centro");
+    let empty_drive = setup.replace("/media/autoridade", "/media/vazio");
+    refused(&site, "limpo", &empty_drive, 1, "plantao member replace centro");
+    let with_context =
+        format!("PLANTAO_CONFIG=../{OFFICE}/contexts.toml {}", empty_drive.replace("papel.txt", "chave"));
+    refused(&site, "limpo", &with_context, 1, "plantao member replace centro");
     assert_eq!(site.run("limpo", "find . -type f"), "");
+    a_restore_is_repeated(&mut site);
     site.stop("centro", Signal::KILL);
     refused(&site, "centro", &setup, 1, "the node does not run");
     refused(&site, "centro", &format!("rm -r data; {setup}"), 1, "plantao member replace centro");
+}
+
+fn a_restore_is_repeated(site: &mut Site) {
+    site.run("centro", "plantao backup attach /media/backup --folder --country BR");
+    let restore = format!(
+        "plantaod setup --network clinica --name centro --host {} --authority /media/nova \
+         --restore /media/backup --recovery-file papel.txt",
+        site.address("reserva")
+    );
+    let mut restoring = site.spawn("reserva", &restore);
+    site.adopt("reserva", &mut restoring);
+    restoring.succeed();
+    refused(site, "reserva", &restore, 0, "Nothing has changed");
+    for other in [format!("{restore} --no-mail"), restore.replace("/media/nova", "/media/vazio")] {
+        refused(site, "reserva", &other, 1, "nothing was restored");
+    }
+    refused(site, "centro", &restore.replace("/media/nova", "/media/autoridade"), 1, "nothing was restored");
 }
 
 fn the_commands_of_the_cli_are_repeated(site: &Site) {
@@ -89,6 +112,13 @@ fn the_commands_of_the_cli_are_repeated(site: &Site) {
         ("member add centro --off-site".to_owned(), "the node is a unit"),
     ] {
         refused(site, OFFICE, &format!("plantao {line}"), 11, said);
+    }
+
+    let software = program(site, "software", "--role integration");
+    let register = format!("{software} patient register --unit centro --id p1 --name Maria");
+    site.run(OFFICE, &format!("{register} && {register}"));
+    for (flags, said) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
+        refused(site, OFFICE, &format!("{register}na {flags}"), 11, said);
     }
 
     // A revoked certificate is not "as asked".

@@ -89,9 +89,13 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             return runtime.block_on(starting).context(NOT_FINISHED);
         }
         Some(Unfinished::Join) => bail!(Phrase("server-server-unfinished-installation")),
-        None if machine.is_installed() && arguments.restore.is_empty() => {
+        None if machine.is_installed() => {
             // The CA drive is usually locked away by now.
             let roots = arguments.authority.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
+            // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
+            let is_repeated = |restore: String| roots.is_some() && machine.has_origin(&restore);
+            let file = machine.file.display();
+            ensure!(arguments.origin().is_none_or(is_repeated), text!("server-restore-differs", file));
             let (cluster, name) = (arguments.network.as_ref(), arguments.name.as_ref());
             return machine.confirm_installed(&Wanted { cluster, name, purpose: Some(Purpose::Unit), roots });
         }
@@ -112,9 +116,13 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let medium = std::path::absolute(medium)?;
     ensure!(!machine.holds(&medium), text!("server-on-disk-of-server", medium));
     refuse_used_medium(&medium, name.as_str())?;
-    let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
     ensure!(is_new, text!("server-you-context-of-name-already", network, name));
+    let new_key_file = arguments.recovery_file.as_ref().filter(|file| archive.is_none() && *file != Path::new("-"));
+    if let Some(file) = new_key_file.filter(|file| file.exists()) {
+        bail!(text!("server-recovery-file-exists", file = file.display(), name));
+    }
+    let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
@@ -126,6 +134,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     };
     let config = machine.prepare(&name, &ports, Purpose::Unit)?;
     let authority = certify(&mut machine, &config, &network, &medium, &phrase)?;
+    machine.write_origin(&arguments.origin().unwrap_or_default())?;
     machine.claim_data()?;
     match &archive {
         Some(archive) => {
@@ -138,7 +147,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
             match &arguments.recovery_file {
                 Some(file) => {
-                    machine.written.add(Some(file.clone()).filter(|file| *file != Path::new("-") && !file.exists()))?;
+                    machine.written.add(new_key_file.filter(|file| !file.exists()).cloned())?;
                     init::write_phrase(file, &phrase)?;
                 }
                 None => show_paper(&phrase, console)?,
@@ -200,6 +209,17 @@ async fn revoke_earlier_certificates(cluster: &Cluster, authority: &Authority) -
 }
 
 impl Setup {
+    /// Describes a restore by the flags that decide its result.
+    fn origin(&self) -> Option<String> {
+        let Self { restore, at, history, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
+        let flags = serde_json::json!({
+            "restore": restore, "at": at, "history": history, "accept_loss": accept_loss, "manager": manager,
+            "erasures": Vec::from_iter(erasures.iter().map(|file| file.to_string_lossy())),
+            "no_mail": no_mail, "images_later": images_later,
+        });
+        (!restore.is_empty()).then(|| flags.to_string())
+    }
+
     fn archive(&self) -> Option<ArchiveArguments> {
         (!self.restore.is_empty()).then(|| ArchiveArguments {
             from: self.restore.clone(),

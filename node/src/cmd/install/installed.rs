@@ -10,7 +10,7 @@ use plantao_client::identity::Slug;
 use plantao_client::pki::{names_in, roots_in};
 use plantao_message::{Text, text};
 use plantao_node_app::config::Config;
-use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_node_store::storage::identity::NodeIdentity;
 use serde_json::json;
 use std::fmt::Display;
@@ -46,6 +46,20 @@ impl Machine<'_> {
         self.console.say(text!("install-already", name, node = identity.node.0, network = identity.cluster_name));
         report(&identity, Change::None, self.console);
         Ok(())
+    }
+
+    /// Records the invitation or the restore that installs this server. Any other one asks for a new node, even with equal flags.
+    pub(super) fn write_origin(&mut self, origin: &str) -> anyhow::Result<()> {
+        self.written.add([self.origin_file()])?;
+        Ok(write_durably(&self.origin_file(), origin.as_bytes())?)
+    }
+
+    pub(super) fn has_origin(&self, origin: &str) -> bool {
+        fs::read_to_string(self.origin_file()).is_ok_and(|written| written == origin)
+    }
+
+    fn origin_file(&self) -> PathBuf {
+        self.file.with_extension("origin")
     }
 
     /// Loads the configuration, and fails if the node's data is gone.

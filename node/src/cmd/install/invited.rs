@@ -15,7 +15,6 @@ use plantao_node_app::config::address::is_loopback;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::peer::StandIn;
 use plantao_node_services::join::call_back::{self, Found};
-use plantao_node_store::storage::fs::write_durably;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use std::path::Path;
@@ -51,9 +50,8 @@ pub(super) async fn join_through(
     if machine.unfinished.is_some() {
         return joining::resume(&mut machine, Some(&invitation.name), stand_in).await;
     }
-    // Only the invitation that this server has joined with counts as a repetition. Any other asks for a new node.
-    let (used, fingerprint) = (machine.file.with_extension("invitation"), invitation.key()?.to_string());
-    if machine.is_installed() && std::fs::read_to_string(&used).is_ok_and(|used| used == fingerprint) {
+    let fingerprint = invitation.key()?.to_string();
+    if machine.is_installed() && machine.has_origin(&fingerprint) {
         return machine.confirm_installed(&Wanted::default());
     }
     machine.clear()?;
@@ -95,8 +93,7 @@ pub(super) async fn join_through(
     };
 
     machine.write_roots(&config, &answer.roots_pem)?;
-    machine.written.add([used.clone()])?;
-    write_durably(&used, fingerprint.as_bytes())?;
+    machine.write_origin(&fingerprint)?;
     let joined = joining::take_answer(&mut machine, &config, answer, phrase)?;
     if let Some(stand_in) = stand_in.take() {
         wait_until_member(&stand_in, joined.identity.node.0).await;

@@ -142,6 +142,7 @@ pub(in crate::cmd) async fn answer(
     // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.
     let phrase =
         (answer.needs_paper && request.keyed).then(|| paper(recovery_file, why, machine.console)).transpose()?;
+    machine.write_origin(&joining::code(&request))?;
     let joined = joining::take_answer(&mut machine, &config, answer, phrase)?;
     joining::start(&machine, &config, joined).await
 }
