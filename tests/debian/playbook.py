@@ -244,6 +244,13 @@ def main() -> None:
 
         site.wipe("moema")
         site.fail("plantao member replace moema")
+        files = site.work / "deploy/ansible/joins/moema"
+        replaced = site.ask(
+            f"member replace moema --request {files}.request --answer {files}.answer --reason teste"
+            f" --confirm moema --dir {site.ca} --recovery-file {site.secrets}/recovery-key"
+        )
+        assert replaced["changed"], replaced
+        site.succeed()
         site.wipe("centro")
         site.fail("plantao member replace centro")
         site.values["plantao_ca"] = str(site.work / "backup")

@@ -113,6 +113,11 @@ fn another_cluster_is_refused(site: &mut Site) {
     site.run("ensaio", &format!("{signing} ../ensaio.request"));
     refused(site, "jardins", &take("ensaio"), 1, "has not signed this answer");
     site.stop("ensaio", Signal::KILL);
+
+    // The new server would trust a further root of its request, such as a retired one.
+    changed.roots_pem += &fs::read_to_string(site.path("media/autoridade/ca.crt")).unwrap();
+    fs::write(site.path("ensaio.request"), changed.to_text()).unwrap();
+    refused(site, "centro", &add("ensaio", "jardins", ""), 2, "the CA of another cluster");
 }
 
 fn an_expired_answer_is_refused(site: &Site) {
@@ -129,6 +134,57 @@ fn an_expired_answer_is_refused(site: &Site) {
         let renewed = document(site, "centro", &format!("{later} {signing}"));
         assert_eq!((&renewed["changed"], &renewed["new_member"]["node_id"]), (&true.into(), &2.into()));
     }
+}
+
+#[test]
+fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
+    let mut site = Site::new();
+    set_up(&mut site, "centro", "--authority /media/autoridade --recovery-file papel.txt");
+    the_off_site_server_never_asks_for_the_recovery_key(&mut site);
+    let asking = request(&mut site, "jardins", "jardins", "--site sul");
+    site.run("jardins", &asking);
+    site.run("centro", &add("jardins", "jardins", ""));
+    install(&mut site, "jardins", &take("jardins"));
+    site.run("centro", "plantao member add jardins");
+    site.until("centro", "! plantao restart cofre --dry-run 2>&1 | grep 'Nada é confirmado'", 0, "");
+    site.cut_power("jardins");
+    site.until("centro", "plantao member add jardins --timeout 1", 11, "--request");
+    site.until("centro", "plantao status -o json", 0, "\"may_lose\": 0");
+    let diff = site.json("centro", "plantao member diff");
+    assert_eq!([&diff["may_lose"], &diff["now"]["may_lose"], &diff["after"]["may_lose"]], [0, 0, 0]);
+    refused(&site, "centro", "plantao restart cofre --dry-run", 0, "Nothing is confirmed while cofre restarts");
+
+    let replace = |machine| add(machine, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
+    let asking = request(&mut site, "outro", "jardins", "");
+    site.run("outro", &asking);
+    refused(&site, "centro", &replace("outro"), 2, "at the site “sul”");
+    let asking = request(&mut site, "novo", "jardins", "--site sul");
+    site.run("novo", &asking);
+    let sign = |site: &Site| {
+        let signed = document(site, "centro", &replace("novo"));
+        (signed["changed"].as_bool().unwrap(), signed["new_member"]["node_id"].as_u64().unwrap())
+    };
+    assert_eq!([sign(&site), sign(&site)], [(true, 4), (false, 4)]);
+    install(&mut site, "novo", &take("novo"));
+    assert_eq!(document(&site, "centro", "plantao member add jardins")["new_member"]["voter"], true);
+    assert_eq!(sign(&site), (false, 4));
+    site.until("centro", "plantao member show 3 -o json", 0, "\"standing\": \"removed\"");
+    assert_eq!((sign(&site), node_count(&site)), ((false, 4), 4));
+    // The repeated command must not take the new node for the one that leaves.
+    site.run("centro", "! grep 'pki revoke' said.txt");
+    let certificates = site.run("centro", "plantao pki list --lang en");
+    let is_revoked = |node| certificates.lines().any(|line| line.contains(node) && line.contains("revoked"));
+    assert_eq!(["node/3", "node/4"].map(is_revoked), [true, false], "{certificates}");
+}
+
+fn the_off_site_server_never_asks_for_the_recovery_key(site: &mut Site) {
+    let asking = request(site, "cofre", "cofre", "--off-site");
+    site.run("cofre", &asking);
+    site.run("centro", &add("cofre", "cofre", "--off-site"));
+    let answer = ApplyResponse::from_text(&fs::read(site.path("cofre.answer")).unwrap()).unwrap();
+    fs::write(site.path("cofre.answer"), ApplyResponse { needs_paper: true, ..answer }.to_text()).unwrap();
+    install(site, "cofre", &format!("{} --recovery-file absent", take("cofre")));
+    site.run("centro", "plantao member add cofre --off-site");
 }
 
 /// Kills the leader, and returns its name.

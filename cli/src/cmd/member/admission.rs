@@ -18,7 +18,7 @@ use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, Request, Terms};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, code, text};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
 use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -91,7 +91,11 @@ impl Admission<'_> {
         host: Option<&AdminNode>,
     ) -> Result<v1::AcceptApplicantResponse, Failure> {
         let (leader, members) = leader(&self.session.admin()?.0).await?;
-        if let Some(node) = self.interrupted(&members).await? {
+        let (host, interrupted) = (host.unwrap_or(&leader), self.interrupted(&members).await?);
+        if request.key.is_empty() || interrupted.is_some() {
+            refuse_former_version(host).await?;
+        }
+        if let Some(node) = interrupted {
             let (asked, mut differences) =
                 (JoinRequest::decode(request.node.clone()).unwrap_or_default(), Differences::default());
             differences.compare("--host, --port", &node.peer_address, &asked.peer_address);
@@ -105,7 +109,7 @@ impl Admission<'_> {
         } else if request.token.is_empty() {
             request.token = self.token(&leader, &members).await?;
         }
-        host.unwrap_or(&leader).accept_applicant(request.clone()).await.map_err(Failure::of_order)
+        host.accept_applicant(request.clone()).await.map_err(Failure::of_order)
     }
 
     /// Returns the node that an earlier attempt has created for this server. Fails if another server has the name of a new node.
@@ -198,6 +202,16 @@ impl Admission<'_> {
         }
         Ok(!missing.is_empty())
     }
+}
+
+/// A node of 0.4.0 admits only the applicant of an open invitation, with a new token.
+async fn refuse_former_version(node: &AdminNode) -> Result<(), Failure> {
+    let v1::GetStatusResponse { node_name, version, .. } = node.get_status().await?;
+    if !version.starts_with("0.4.") {
+        return Ok(());
+    }
+    let why = text!("install-needs-newer-node", name = node_name, version).to_string();
+    Err(Failure::Guard { code: code::NODE_TOO_OLD, why, help: None })
 }
 
 /// Decides whether to repeat a step that has failed.

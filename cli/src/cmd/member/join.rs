@@ -5,7 +5,7 @@ use super::admission::{Admission, Place};
 use super::growth::{self, wait_for_root_key};
 use super::invite::{self, CallArgs};
 use super::removal::{self, HasteArgs, RemoveArgs};
-use super::request::{self, FileArgs};
+use super::request::{self, FileArgs, Files};
 use super::{answers, change, find, find_to_remove, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
@@ -20,6 +20,7 @@ use crate::session::{Named, Session};
 use crate::{access, when};
 use clap::{ArgGroup, Args};
 use plantao_client::identity::Slug;
+use plantao_client::pki::Authority;
 use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, NodeStanding,
@@ -34,6 +35,7 @@ const HOUR_MS: u64 = 3_600_000;
 /// For what kind of node.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
+#[command(group(ArgGroup::new("by_files").arg("request").requires("invitation")))]
 pub(crate) struct AddArgs {
     #[arg(conflicts_with = "voter", group = "invitation", help = "help-member-join-add-name")]
     name: Option<Slug>,
@@ -58,6 +60,7 @@ pub(crate) struct AddArgs {
 /// Whose place, and who takes it.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
+#[command(group(ArgGroup::new("invitation").args(["invite", "request"]).conflicts_with("with")))]
 pub(crate) struct ReplaceArgs {
     #[arg(value_name = "NODE", help = "help-member-join-replace-old")]
     old: String,
@@ -71,8 +74,10 @@ pub(crate) struct ReplaceArgs {
     hours: u64,
     #[arg(long, value_name = "NAME", help = "help-member-join-replace-confirm")]
     confirm: Option<String>,
-    #[arg(long, conflicts_with = "with", group = "invitation", help = "help-member-join-replace-invite")]
+    #[arg(long, help = "help-member-join-replace-invite")]
     invite: bool,
+    #[command(flatten)]
+    files: FileArgs,
     #[command(flatten)]
     country: CountryArgs,
     #[command(flatten)]
@@ -150,6 +155,9 @@ fn question(session: &Session) -> Question {
 pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
+    if let Some(files) = args.files.read()? {
+        return by_files(args, files, &members, &label, session).await;
+    }
     let old = find_to_remove(&members, &args.old)?;
     let with = args.with.as_ref().map(|with| find(&members, with)).transpose()?;
     if old.standing() == Standing::Leaving {
@@ -174,11 +182,12 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
             warn_of_outbox(session, &members, old);
             let removal = args.haste.preview(session, &members, old).await?;
             by_invitation(args, old, removal, &label, session).await
-        } else if args.haste.is_given() {
-            let why = Phrase("cli-needs-invite").local();
-            Err(Failure::BadValue { field: "--now", why: why.to_owned() })
         } else {
-            by_token(args, old, !answers(&members, old), session).await
+            args.haste.refuse()?;
+            let keys = OldKeys::announce(session, old, &members, args.authority.listed().as_ref()).await?;
+            let ReplaceArgs { old: node, reason, hours, confirm, .. } = args;
+            reinit(ReinitArgs { node, reason, hours, confirm }, session).await?;
+            keys.settle(session).await
         };
     };
     session.out.note(&text!("member-plan-replace", old = old.name, new = new.name));
@@ -241,6 +250,73 @@ async fn by_invitation(
     wait_for_root_key(|_| old.keyed, session).await
 }
 
+/// Replaces a node with the server that wrote a request file. As with a token, the command ends before the new node starts, and
+/// the leader removes the old node once the new one has caught up.
+async fn by_files(
+    args: ReplaceArgs,
+    files: Files,
+    members: &GetMembersResponse,
+    label: &str,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    args.haste.refuse()?;
+    // A repeated command finds two nodes of this name, or only the new one, which it must not replace again.
+    let stays = |node: &NodeStanding| matches!(node.standing(), Standing::Voter | Standing::Learner);
+    let oldest = members.nodes.iter().find(|node| node.name == args.old && stays(node));
+    let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
+    let is_done = files.answered_node().is_some_and(|new| new == old.node_id || !stays(old));
+    let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
+    let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
+    let country = args.country.or(files.applicant.country.parse().ok());
+    let country = country.choose(&old.name, question(session), session).await?;
+    if is_done {
+        let admission = Admission { session, authority, name, place: Place::New { keyed: old.keyed }, country };
+        return request::run(&admission, files, lifetime).await;
+    }
+    removal::refuse_hub(session, old).await?;
+    warn_of_outbox(session, members, old);
+    removal::show_files(session, old, false).await?;
+    let keys = OldKeys::announce(session, old, members, Some(authority)).await?;
+    session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
+    let place = Place::Of { old: Box::new(old.clone()), reason: args.reason, verdicts: Map::new() };
+    request::run(&Admission { session, authority, name, place, country }, files, lifetime).await?;
+    block(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
+    keys.settle(session).await
+}
+
+/// The certificates of a replaced server, for a command that ends before the new node starts. An old server that still works
+/// keeps its certificates until then, and so does the caller, who has more steps to do.
+struct OldKeys {
+    keys: MachineKeys,
+    at_once: bool,
+}
+
+impl OldKeys {
+    async fn announce(
+        session: &Session,
+        old: &NodeStanding,
+        members: &GetMembersResponse,
+        authority: Option<&Authority>,
+    ) -> Result<Self, Failure> {
+        let keys = MachineKeys::find(session, vec![old.clone()], authority).await?;
+        let at_once = !answers(members, old) && !keys.include_own(session);
+        if at_once {
+            keys.announce(session);
+        }
+        Ok(Self { keys, at_once })
+    }
+
+    /// Revokes the certificates, or says how to do that later.
+    async fn settle(self, session: &Session) -> Result<Exit, Failure> {
+        if self.at_once {
+            self.keys.revoke(session).await?;
+        } else {
+            self.keys.advise(session);
+        }
+        Ok(Exit::Done)
+    }
+}
+
 /// Blocks automatic unlocking of the replaced server, if it is locked.
 async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure> {
     let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
@@ -253,24 +329,6 @@ async fn is_reached(session: &Session, node: u64) -> Result<bool, Failure> {
     let asked = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
     let statuses = futures_util::future::join_all(asked).await;
     Ok(statuses.into_iter().flatten().flatten().any(|status| status.node_id == node))
-}
-
-/// Replaces a node by token. The command ends before the new node joins. An old server that still works keeps its certificates
-/// until then, and so does the caller, who has more steps to do.
-async fn by_token(args: ReplaceArgs, old: &NodeStanding, is_silent: bool, session: &Session) -> Result<Exit, Failure> {
-    let keys = MachineKeys::find(session, vec![old.clone()], args.authority.listed().as_ref()).await?;
-    let at_once = is_silent && !keys.include_own(session);
-    if at_once {
-        keys.announce(session);
-    }
-    reinit(ReinitArgs { node: args.old, reason: args.reason, hours: args.hours, confirm: args.confirm }, session)
-        .await?;
-    if at_once {
-        keys.revoke(session).await?;
-    } else {
-        keys.advise(session);
-    }
-    Ok(Exit::Done)
 }
 
 /// Creates a token for a new node that replaces the named node once it has caught up.

@@ -8,7 +8,7 @@ use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::session::{Named, Session};
 use clap::Args;
 use plantao_client::pki::Authority;
-use plantao_message::text;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Reliance, Standing,
 };
@@ -42,8 +42,16 @@ pub(super) struct HasteArgs {
 }
 
 impl HasteArgs {
-    pub(super) const fn is_given(&self) -> bool {
+    const fn is_given(&self) -> bool {
         self.now || self.accept_loss
+    }
+
+    /// Refuses these flags, for a command that ends before the node leaves.
+    pub(super) fn refuse(&self) -> Result<(), Failure> {
+        if self.is_given() {
+            return Err(Failure::BadValue { field: "--now", why: Phrase("cli-needs-invite").local().to_owned() });
+        }
+        Ok(())
     }
 
     /// Shows the files that rely on `node`, and asks before any is lost. Returns the request that removes the node.

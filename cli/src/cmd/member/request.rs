@@ -1,9 +1,9 @@
-//! `plantao member add --request`: admits the server that wrote a request file, and writes the answer for it.
+//! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
 //! The answer file also shows which key a node id belongs to. With it, a repeated command tells the same server from one that was
 //! wiped and asks again under the same name.
 
-use super::admission::Admission;
+use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -28,7 +28,13 @@ const FILE_BYTES_MAX: u64 = 256 << 10;
 
 #[derive(Debug, Args)]
 pub(super) struct FileArgs {
-    #[arg(long, value_name = "FILE", requires_all = ["answer", "invitation"], conflicts_with = "call", help = "help-member-join-add-request")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        requires = "answer",
+        conflicts_with = "call",
+        help = "help-member-join-add-request"
+    )]
     request: Option<PathBuf>,
     #[arg(long, value_name = "FILE", requires = "request", help = "help-member-join-add-answer")]
     answer: Option<PathBuf>,
@@ -61,6 +67,15 @@ impl FileArgs {
         let tried = fs::write(&draft, "").and_then(|()| fs::remove_file(&draft));
         tried.map_err(|source| Failure::WriteFile { path: out.clone(), source })?;
         Ok(Some(Files { request, node, applicant, out, earlier }))
+    }
+}
+
+impl Files {
+    /// Returns the node id that an earlier run has given to this request.
+    pub(super) fn answered_node(&self) -> Option<u64> {
+        let answer = self.earlier.as_ref()?;
+        let is_own = certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem);
+        answer.joined.as_ref().filter(|_| is_own).map(|joined| joined.node_id)
     }
 }
 
@@ -140,6 +155,13 @@ fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Re
     differences.compare("--name", &node.name, &admission.name);
     if request.keyed != admission.is_keyed() {
         differences.add(text!("install-other-purpose", is = if request.keyed { "unit" } else { "off-site" }));
+    }
+    // A request without `--site` has the node's name there. Two nodes in one building would then count as two sites.
+    if let Place::Of { old, .. } = &admission.place
+        && node.site == node.name
+        && old.site != node.site
+    {
+        differences.add(text!("install-site-is-inherited", name = old.name, site = old.site));
     }
     admission.country.iter().for_each(|country| differences.compare("--country", &node.country, country));
     differences.refuse_value("--request")
