@@ -1,24 +1,27 @@
-//! The import's check that a text's accents make sense as Portuguese.
+//! The import's check that a text was decoded with the code page in which it was written.
 //!
-//! Excel also saves "CSV (MS-DOS)" and "CSV (Macintosh)", which [`crate::text`] takes for another encoding:
+//! Excel also saves "CSV (MS-DOS)" and "CSV (Macintosh)", which [`crate::text`] takes for Windows-1252:
 //! ```text
-//! written     João   Conceição   José   Flávio   Antônio   JOÃO
-//! MS-DOS      JoÆo   Concei‡Æo   Jos‚   Fl vio   Ant“nio   JOÇO
-//! Macintosh   Jo‹o   Concei ‹o   JosŽ   Fl‡vio   Ant™nio   JOÌO
+//! written     João   Conceição   José   Flávio   Antônio   JOÃO   Muñoz
+//! MS-DOS      JoÆo   Concei‡Æo   Jos‚   Fl vio   Ant“nio   JOÇO   Mu¤oz
+//! Macintosh   Jo‹o   Concei ‹o   JosŽ   Fl‡vio   Ant™nio   JOÌO   Mu–oz
 //! ```
-//! The check weighs the whole text, because an old database nearly always has a few damaged values of its own.
+//! A strange character proves nothing, because names come from anywhere. A text is garbled if its bytes make more sense in another
+//! code page. The check weighs the whole text, because an old database nearly always has a few damaged values of its own.
 
 use crate::LINE_BYTES_MAX;
+use crate::spelling::CodePage::{self, Dos, Macintosh, Windows};
 use crate::text::Decoded;
 use encoding_rs::{UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use std::io::{self, BufRead, Read};
 
-/// A Windows text is garbled unless it has this many right accents for each wrong one.
+/// A Windows text mixes encodings unless it has this many right accents for each wrong one.
 const RIGHT_PER_WRONG_MIN: u64 = 10;
-/// This many right accents settle a Unicode text, whose decoding involves no guess.
-const UNICODE_RIGHT_ENOUGH: u64 = 200;
-/// The letters that precede "ÇO" in usual words, as in "BRAÇO" and "ENDEREÇO". Elsewhere it is a misread "ÃO".
-const BEFORE_CEDILLA_AND_O: [&str; 10] = ["A", "U", "RE", "ME", "VI", "MO", "CO", "MAR", "FOR", "REN"];
+/// This many right accents settle a Unicode text, whose decoding involves no guess. In any other text, a usual accent is from then
+/// on right without a comparison, which would slow the import.
+const RIGHT_ENOUGH: u64 = 200;
+/// A character is wrong if another code page improves its rating by this much.
+const WRONG_GAIN_MIN: i8 = 3;
 
 /// Returns the first line that shows the text to be garbled, or `None` if it is not.
 pub(crate) fn first_line(mut text: Decoded<impl Read>) -> io::Result<Option<u32>> {
@@ -30,11 +33,11 @@ pub(crate) fn first_line(mut text: Decoded<impl Read>) -> io::Result<Option<u32>
                 if !tally.is_unicode && text.encoding() != WINDOWS_1252 {
                     return Ok(Some(line));
                 }
-                tally.add(part, line);
+                tally.add_text(part, line);
             }
             line = line.saturating_add(1);
         }
-        if tally.is_unicode && tally.right >= UNICODE_RIGHT_ENOUGH {
+        if tally.is_unicode && tally.right >= RIGHT_ENOUGH {
             break;
         }
         piece.clear();
@@ -42,19 +45,18 @@ pub(crate) fn first_line(mut text: Decoded<impl Read>) -> io::Result<Option<u32>
     Ok(tally.garbled_line())
 }
 
-/// Whether a name that was decoded from a code page is garbled.
-pub(crate) fn is_garbled(name: &str) -> bool {
+/// Whether a name would be garbled in the code page of MS-DOS.
+pub(crate) fn is_garbled_in_dos(name: &[u8]) -> bool {
     let mut tally = Tally::default();
-    tally.add(name, 0);
+    (0..name.len()).filter(|at| !name[*at].is_ascii()).for_each(|at| tally.add(name, at, [Dos, Windows, Macintosh], 0));
     tally.garbled_line().is_some()
 }
 
 /// Whether the escapes of an RTF or HTML `cell` gave a garbled `text`. The check of a whole file sees them as ASCII.
-/// `&#150;` is a dash in a browser, but an invisible control character here, which would turn "10–15" into "1015".
 pub(crate) fn has_garbled_escapes(cell: &str, text: &str) -> bool {
     let is_garbled = |text: &str| {
         let mut tally = Tally { is_unicode: true, ..Tally::default() };
-        tally.add(text, 0);
+        tally.add_text(text, 0);
         tally.garbled_line().is_some() || text.contains(|letter| ('\u{80}'..='\u{9f}').contains(&letter))
     };
     text != cell && is_garbled(text) && !is_garbled(cell)
@@ -62,102 +64,74 @@ pub(crate) fn has_garbled_escapes(cell: &str, text: &str) -> bool {
 
 #[derive(Default)]
 struct Tally {
-    /// A Unicode text is garbled only if a program opened a garbled file and saved it again, so only a majority proves that.
+    /// A Unicode text is garbled only if a program opened a garbled file and saved it again, so the proof must be stronger.
     is_unicode: bool,
+    /// For each other code page, how much it improves the text's rating, and the first line that it improves.
+    gains: [(i64, Option<u32>); 2],
     right: u64,
     wrong: u64,
     first_wrong: Option<u32>,
-    first_odd: Option<u32>,
 }
 
 impl Tally {
-    fn add(&mut self, text: &str, line: u32) {
-        for (at, letter) in text.char_indices().filter(|(_, letter)| !letter.is_ascii()) {
-            match judge(&text[..at], letter, &text[at + letter.len_utf8()..]) {
-                Sign::Right => self.right += 1,
+    fn add_text(&mut self, text: &str, line: u32) {
+        // A character that Windows-1252 lacks is no misreading, and becomes ASCII here.
+        let bytes = WINDOWS_1252.encode(text).0;
+        let mut doubled_to = 0;
+        for at in (0..bytes.len()).filter(|at| !bytes[*at].is_ascii()) {
+            if at < doubled_to {
+                continue;
+            }
+            doubled_to = at + doubled_bytes(&bytes, at);
+            match doubled_to > at {
+                false => self.add(&bytes, at, [Windows, Dos, Macintosh], line),
                 // The source holds this damage itself, and the import matches names despite it.
-                Sign::Doubled if self.is_unicode => self.right += 1,
-                Sign::Wrong | Sign::Doubled => {
-                    self.wrong += 1;
-                    self.first_wrong.get_or_insert(line);
-                }
-                Sign::Odd => _ = self.first_odd.get_or_insert(line),
-                Sign::Harmless => {}
+                true if self.is_unicode => self.right += 1,
+                true => self.add_wrong(line),
             }
         }
     }
 
+    /// Compares a byte's reading in the first code page with its readings in the others.
+    fn add(&mut self, bytes: &[u8], at: usize, pages: [CodePage; 3], line: u32) {
+        let [page, others @ ..] = pages;
+        let read = page.rate(bytes, at);
+        let others =
+            others.map(|other| if read == 0 && self.right >= RIGHT_ENOUGH { 1 } else { other.rate(bytes, at) });
+        // Saving as UTF-8 must get a good file through, so a narrow gain does not count, nor does a small letter's wrong case.
+        let is_excused = |gain: i8| self.is_unicode && (gain == 1 || (gain == 2 && bytes[at] >= 0xe0));
+        let gains = others.map(|other| read - other).map(|gain| if is_excused(gain) { 0 } else { gain });
+        for ((sum, first), gain) in self.gains.iter_mut().zip(gains) {
+            *sum += i64::from(gain);
+            *first = first.or((gain > 0).then_some(line));
+        }
+        match gains[0].max(gains[1]) {
+            ..0 => self.right += 1,
+            WRONG_GAIN_MIN.. => self.add_wrong(line),
+            _ => {}
+        }
+    }
+
+    fn add_wrong(&mut self, line: u32) {
+        self.wrong += 1;
+        self.first_wrong.get_or_insert(line);
+    }
+
     fn garbled_line(&self) -> Option<u32> {
         let weight = if self.is_unicode { 1 } else { RIGHT_PER_WRONG_MIN };
-        let odd = self.first_odd.filter(|_| !self.is_unicode && self.right == 0);
-        self.first_wrong.filter(|_| self.wrong * weight > self.right).or(odd)
+        let (gain, first) = self.gains[0].max(self.gains[1]);
+        first.filter(|_| gain > 0).or(self.first_wrong.filter(|_| self.wrong * weight > self.right))
     }
 }
 
-/// What one character says about its text.
-enum Sign {
-    /// Portuguese has the character in this place, and no misreading gives it.
-    Right,
-    Harmless,
-    /// A misreading gives the character, but people also type it. It counts only in a text without any right accent.
-    Odd,
-    /// Only a misreading puts the character in this place.
-    Wrong,
-    /// The character is part of UTF-8 that was read as Windows-1252, as in "JoÃ£o".
-    Doubled,
-}
-
-fn judge(before: &str, letter: char, after: &str) -> Sign {
-    let [previous, next] = [before.chars().next_back(), after.chars().next()].map(|it| it.unwrap_or(' '));
-    let (follows_letter, precedes_letter) = (previous.is_alphabetic(), next.is_alphabetic());
-    let (is_inside_word, begins_word) = (follows_letter && precedes_letter, !follows_letter && precedes_letter);
-    let is_in_capitals =
-        || next.is_ascii_uppercase() || before.chars().rev().take(2).filter(|it| it.is_uppercase()).count() == 2;
-    let is_tail_of_utf8 = |it: char| !it.is_ascii() && !('À'..='ÿ').contains(&it);
-    let odd_if = |is_odd: bool| if is_odd { Sign::Odd } else { Sign::Harmless };
-    match letter {
+/// Returns the length of the UTF-8 character at `at` that was read as Windows-1252, as in "JoÃ£o", or 0 if there is none.
+fn doubled_bytes(bytes: &[u8], at: usize) -> usize {
+    match bytes[at..] {
         // A word in capitals may end so, as in “AMANHÃ”.
-        'Ã' if previous.is_uppercase() && "”’…\u{a0}".contains(next) => Sign::Right,
-        'Ã' | 'Â' | 'â' if is_tail_of_utf8(next) => Sign::Doubled,
-        _ if matches!(previous, 'Ã' | 'Â' | 'â') && is_tail_of_utf8(letter) => Sign::Harmless,
-
-        '\u{81}' | '\u{8d}' | '\u{8f}' | '\u{90}' | '\u{9d}' => Sign::Wrong,
-        '‚' | 'ƒ' | '‡' | 'ˆ' | '‰' | '‹' | '›' | '¢' | 'Ž' if follows_letter => Sign::Wrong,
-        '¡' | '£' | '€' | '¶' | '¦' | '§' | '¾' if is_inside_word => Sign::Wrong,
-        'Æ' | 'Ò' | 'Ý' | 'Û' if previous.is_lowercase() || (follows_letter && next.is_lowercase()) => Sign::Wrong,
-        'Ì' if follows_letter && next == 'O' => Sign::Wrong,
-
-        // These letters of Portuguese also stand for others: "CàPIA", "éLCERA", "Jç", "Aê", "JOÇO", "LESÍES", "DÕAvila".
-        'à' if begins_word && matches!(next, 's' | 'q') => Sign::Right,
-        'à' if follows_letter => Sign::Odd,
-        'à' | 'â' | 'ç' | 'é' | 'ê' if begins_word || is_in_capitals() => Sign::Odd,
-        'ç' | 'Ç' if !is_inside_word => Sign::Odd,
-        'ê' if previous == 'A' => Sign::Odd,
-        'Ç' if next == 'O' => odd_if(!BEFORE_CEDILLA_AND_O.iter().any(|letters| before.ends_with(letters))),
-        'Ç' | 'Í' if next == 'E' => Sign::Odd,
-        'Õ' if next != 'E' => Sign::Odd,
-        _ if previous.is_lowercase() && letter.is_uppercase() => Sign::Odd,
-        'É' if !precedes_letter => Sign::Harmless,
-        'á' | 'à' | 'â' | 'ã' | 'ç' | 'é' | 'ê' | 'í' | 'ó' | 'ô' | 'õ' | 'ú' | 'º' | 'ª' | '°' => {
-            Sign::Right
-        }
-        'Á' | 'À' | 'Â' | 'Ã' | 'Ç' | 'É' | 'Ê' | 'Í' | 'Ó' | 'Ô' | 'Õ' | 'Ú' => Sign::Right,
-
-        // Windows has these signs and foreign letters where the other code pages have letters of Portuguese.
-        '‘' | '”' | '•' if !is_inside_word => Sign::Right,
-        '\u{a0}' if follows_letter => odd_if(next.is_lowercase() || (!precedes_letter && !is_in_capitals())),
-        '\u{a0}' => odd_if(next.is_lowercase() && !previous.is_ascii_digit()),
-        '’' => odd_if(!(next.is_uppercase() || ("dD".contains(previous) && "aeiou".contains(next)))),
-        '…' => odd_if(!previous.is_alphanumeric()),
-        '–' | '—' | '€' | '£' => odd_if(follows_letter || precedes_letter),
-        'µ' => odd_if(follows_letter || !"glLmU".contains(next) || after.starts_with("gu")),
-        '²' | '³' => odd_if(!previous.is_alphanumeric()),
-        '±' | '½' | '×' | '®' | '©' | '´' => Sign::Harmless,
-        'ä' => odd_if(next == 'e'),
-        'ï' if matches!(next, 'e' | 'o') => Sign::Odd,
-        'ß' => odd_if(!"aeiou".contains(previous)),
-        'Ü' | 'Ñ' => odd_if(!is_inside_word),
-        _ => odd_if(!is_inside_word || !letter.is_lowercase() || is_in_capitals() || matches!(letter, 'œ' | 'þ')),
+        [0xc3, 0x85 | 0x92 | 0x94 | 0xa0, ..] if bytes[..at].last().is_some_and(u8::is_ascii_uppercase) => 0,
+        [0xc2 | 0xc3, 0x80..=0xbf, ..] => 2,
+        [0xe2, 0x80..=0xbf, 0x80..=0xbf, ..] => 3,
+        _ => 0,
     }
 }
 
@@ -187,7 +161,8 @@ pub(crate) mod tests {
     #[test]
     fn one_accented_word_shows_a_misread_code_page() {
         let words = "João,não,José,Flávio,está bem,Já vem,Antônio,avô,Luís,saúde,próximo,você,lâmina,lesões,braço,volta à noite,\
-                     às 9,é bom,Água,Ótimo,Érica,nº 5,1ª vez,38°C,JOÃO,NÃO,JOSÉ,FLÁVIO,LUÍS,SAÚDE,PRÓXIMO,VOCÊ,JÁ,SÓ,REGIÃO,MÃE,dígito,LESÕES,BRAÇO,ANTÔNIO";
+                     às 9,é bom,Água,Ótimo,Érica,nº 5,1ª vez,38°C,JOÃO,NÃO,JOSÉ,FLÁVIO,LUÍS,SAÚDE,PRÓXIMO,VOCÊ,JÁ,SÓ,REGIÃO,MÃE,dígito,LESÕES,BRAÇO,ANTÔNIO,\
+                     Úlcera,Júlia,período,Muñoz,SEBASTIÃO";
         for word in words.split(',') {
             for end in ["\n", "\r\n", "\r"] {
                 let text = format!("Paciente;Texto{end}1;sem acento{end}2;{word}{end}");
@@ -205,6 +180,7 @@ pub(crate) mod tests {
     #[test]
     fn signs_and_foreign_names_of_a_windows_text_are_not_garbled() {
         let texts = "D’Avila,d’agua,“ok”,dor – leve,dor — leve,dor…,50 µg,50\u{a0}mg,Ana\u{a0}Lima,10 €,2 ± 1,5 m²,Müller,Muñoz,Søren,\
+                     época,ética,êxito,Eloá,Iñaki,Zoë Lefèvre,Kjær,Lasègue,Sjögren,SJÖGREN,Behçet,Žofia,Ø 3 cm,§ 2,GONçALVES,JosÉ,\
                      Michèle,Weiß,ENDEREÇO,JOãO,“AMANHÃ”,Botox® não,Botox™ não";
         for text in texts.split(',') {
             let bytes = windows(&format!("1;{text}\n"));
@@ -213,18 +189,27 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_text_in_another_alphabet_is_garbled() {
+        assert_eq!(line_of(&encoding_rs::WINDOWS_1251.encode("Nome\nНаталья Иванова\nСергей Петров\n").0), Some(2));
+    }
+
+    #[test]
     fn a_mixed_text_is_garbled_but_one_with_a_rare_damaged_value_is_not() {
-        for other in [dos("João\n"), "João\n".into()] {
+        for other in [dos("João\n"), macintosh("Graça\n"), "João\n".into(), "Água\n".into()] {
             let with = |rows| line_of(&[windows(&"José\n".repeat(rows)), other.clone()].concat());
-            assert_eq!([with(3), with(30)], [Some(4), None]);
+            assert_eq!([with(3), with(30)], [Some(4), None], "{other:x?}");
         }
-        assert_eq!(line_of(&["João\nJosé\n".as_bytes(), b"Ant\xf4nio\n"].concat()), Some(1));
     }
 
     #[test]
     fn a_garbled_text_stays_garbled_when_it_is_saved_as_utf8() {
         assert_eq!(line_of("\u{feff}Nome\nJoÆo Concei‡Æo\n".as_bytes()), Some(2));
-        for as_in_the_source in ["JoÃ£o â€“ CONCEIÃ‡ÃƒO", "Jo\u{fffd}o", "patient’s dor→febre", "Žofia Ærø 李"]
+        for saved in ["ADM 90ø", "ADM 90¡", "Tomar « comprimido", "TàRAX", "n§ 2", "fratura de œmero", "Dor ³ 7"]
+        {
+            assert_eq!(line_of(saved.as_bytes()), Some(1), "{saved}");
+        }
+        for as_in_the_source in
+            ["JoÃ£o â€“ CONCEIÃ‡ÃƒO", "Jo\u{fffd}o", "patient’s dor→febre", "Žofia Ærø 李", "dor—leve … LöF"]
         {
             assert_eq!(line_of(as_in_the_source.as_bytes()), None, "{as_in_the_source}");
         }

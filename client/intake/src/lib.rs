@@ -23,6 +23,7 @@ mod media;
 mod outline;
 mod recognise;
 mod scratch;
+mod spelling;
 mod table;
 mod text;
 pub mod values;

@@ -11,6 +11,8 @@ use std::io::{self, BufRead, Read};
 const CHUNK_BYTES: u64 = 64 << 10;
 /// The detector sees only this many words with accents, because it tries every byte in 27 encodings.
 const SAMPLE_WORDS: usize = 200;
+/// The bytes that have no character in Windows-1252.
+const UNASSIGNED: [u8; 5] = [0x81, 0x8d, 0x8f, 0x90, 0x9d];
 
 /// The text of `R` as UTF-8.
 pub(crate) struct Decoded<R> {
@@ -83,14 +85,20 @@ impl<R: Read> Read for Decoded<R> {
     }
 }
 
+/// The detector rules out an encoding for a single impossible byte, so it must not see an old database's few damaged words.
 fn guess(text: &[u8]) -> &'static Encoding {
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     let words = text.split_inclusive(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric());
-    for word in words.filter(|word| !word.is_ascii()).take(SAMPLE_WORDS) {
+    let (utf8, others): (Vec<_>, Vec<_>) =
+        words.filter(|word| !word.is_ascii()).take(SAMPLE_WORDS).partition(|word| str::from_utf8(word).is_ok());
+    if utf8.len() >= others.len() {
+        return UTF_8;
+    }
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    for word in others.into_iter().filter(|word| !word.iter().any(|byte| UNASSIGNED.contains(byte))) {
         detector.feed(word, false);
     }
     // Brazil's domain makes the detector expect a Western encoding.
-    detector.guess(Some(b"br"), Utf8Detection::Allow)
+    detector.guess(Some(b"br"), Utf8Detection::Deny)
 }
 
 /// Decodes a short sample, such as the beginning of a file, from any supported encoding.
@@ -141,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_bad_byte_in_utf8_reaches_the_reader() {
-        let bytes = ["João\n".repeat(SAMPLE_WORDS).as_bytes(), b"Ant\xf4nio\n"].concat();
+        let bytes = [b"Ant\xf4nio\n", "João\nJosé\n".as_bytes()].concat();
         let mut text = Vec::new();
         Decoded::new(bytes.as_slice()).read_to_end(&mut text).unwrap();
         assert_eq!(text, bytes);

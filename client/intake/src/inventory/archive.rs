@@ -6,8 +6,8 @@ use crate::fault::Fault;
 use crate::garbled;
 use crate::limits::Limits;
 use crate::recognise::{Shape, names};
+use crate::spelling::CodePage;
 use flate2::read::MultiGzDecoder;
-use oem_cp::code_table::DECODING_TABLE_CP850;
 use std::io::{self, BufReader, Read};
 use std::sync::Arc;
 use zip::SUPPORTED_COMPRESSION_METHODS;
@@ -76,11 +76,10 @@ impl Member {
         // Windows in Brazil writes names in code page 850. The library reads 437, which has no "ã".
         let (written, is_garbled) = match str::from_utf8(entry.name_raw()) {
             Ok(name) => (name.to_owned(), false),
-            Err(_) => {
-                let name = oem_cp::decode_string_complete_table(entry.name_raw(), &DECODING_TABLE_CP850);
-                let is_garbled = garbled::is_garbled(&name);
-                (name, is_garbled)
-            }
+            Err(_) => (
+                entry.name_raw().iter().map(|byte| CodePage::Dos.decode(*byte)).collect(),
+                garbled::is_garbled_in_dos(entry.name_raw()),
+            ),
         };
         let written = written.replace('\\', "/");
         let components: Vec<&str> = written.split('/').filter(|component| !matches!(*component, "" | ".")).collect();

@@ -87,6 +87,7 @@ fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read
         Forged { method: 12, ..patient(b"g.ndjson") },
         patient(b"h\\Jo\xc6o e Jos\x82.ndjson"),
         patient(b"h\\Jo\xe3o.ndjson"),
+        patient(b"h\\\x82poca de Mu\xa4oz.ndjson"),
         patient(b"i\n.ndjson"),
         patient(b"i\n.ndjson"),
     ]);
@@ -100,6 +101,7 @@ fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read
         "a.zip/g.ndjson: unread ArchiveFormat",
         "a.zip/h/JoÒo.ndjson: unread Garbled",
         "a.zip/h/João e José.ndjson: 1",
+        "a.zip/h/época de Muñoz.ndjson: 1",
         "a.zip/i .ndjson: 1",
         "a.zip/i .ndjson (2): 1",
     ];

@@ -40,6 +40,9 @@ fn a_shifted_truncated_or_non_utf8_row_is_refused() {
     let text = b"\xef\xbb\xbfNome,CPF\nAna,,,\nSouza, Bia,1\nJo\xe3o,\nCi";
     let outcome = with_csv(text, |rows| read_rows("a.csv", rows, &Corrections::default()));
     assert_eq!(outcome.summary(), ["2 Ana", "3 ExtraValues", "4 NotUtf8 { at: 2 }", "5 Truncated"]);
+    let unmarked = [b"Nome,CPF\nJo\xc3,\n", "José,\nInês,\n".as_bytes()].concat();
+    let outcome = with_csv(&unmarked, |rows| read_rows("a.csv", rows, &Corrections::default()));
+    assert_eq!(outcome.summary(), ["2 NotUtf8 { at: 2 }", "3 José", "4 Inês"]);
 }
 
 #[test]
