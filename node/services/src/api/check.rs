@@ -88,24 +88,10 @@ pub(super) fn date(field: &'static str, text: &str) -> Result<String, Error> {
     if text.is_empty() {
         return Ok(String::new());
     }
-    let parts: Vec<&str> = text.split('-').collect();
-    let valid = match parts.as_slice() {
-        [year, month, day] if (year.len(), month.len(), day.len()) == (4, 2, 2) => {
-            match (year.parse::<u32>(), month.parse::<u32>(), day.parse::<u32>()) {
-                (Ok(year), Ok(month), Ok(day)) => {
-                    let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-                    let days = match month {
-                        2 => 28 + u32::from(leap),
-                        4 | 6 | 9 | 11 => 30,
-                        _ => 31,
-                    };
-                    (1900..=2200).contains(&year) && (1..=12).contains(&month) && (1..=days).contains(&day)
-                }
-                _ => false,
-            }
-        }
-        _ => false,
-    };
+    // The parser also takes other forms of a date.
+    let valid = text
+        .parse::<jiff::civil::Date>()
+        .is_ok_and(|day| (1900..=2200).contains(&day.year()) && day.to_string() == text);
     if valid { Ok(text.to_string()) } else { Err(invalid(field, Phrase("service-not-valid-date-of-form"))) }
 }
 
