@@ -237,10 +237,20 @@ pub struct Record {
     pub is_entered_in_error: bool,
     /// A FHIR resource.
     pub document: Bytes,
+    /// The document with only the basic HTML entities decoded and without RTF's quotes and bullets, if that is another document.
+    /// Clusters hold records in that form, and ids are derived from it.
+    pub first_reading: Option<Bytes>,
     /// The unit in which the record was written, if the source says so. The default is the patient's unit.
     pub unit: Option<Mention>,
     /// Set if the record's row is a booking or a visit. Such a row registers an unknown patient.
     pub visit: Option<VisitAt>,
+}
+
+impl Record {
+    /// Returns the document that identifies a record without an id.
+    pub fn identity(&self) -> &Bytes {
+        self.first_reading.as_ref().unwrap_or(&self.document)
+    }
 }
 
 /// Where a visit takes place.

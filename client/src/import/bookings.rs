@@ -73,6 +73,7 @@ impl Agenda {
                 authored: None,
                 is_entered_in_error: false,
                 document,
+                first_reading: None,
                 unit: None,
                 visit: Some(intake::VisitAt { unit: booking.unit.clone() }),
             };

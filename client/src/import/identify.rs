@@ -123,7 +123,7 @@ impl<T> Candidate<T> {
         Claim { place: self.place, owner, content: self.content }
     }
 
-    fn second_query(&self) -> v1::ItemQuery {
+    pub(super) fn second_query(&self) -> v1::ItemQuery {
         let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.chart.patient);
         v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
     }

@@ -35,6 +35,8 @@ struct Entry {
     chart: Chart,
     doubt: Option<Doubt>,
     content: Content,
+    /// See [`intake::Record::first_reading`].
+    first_reading: Option<Bytes>,
 }
 
 enum Content {
@@ -42,10 +44,10 @@ enum Content {
     Consent(consents::SourceConsent),
 }
 
-/// Returns an item's id in the source, its patient and its document.
+/// Returns an item's id in the source, its patient, and the document that identifies it.
 fn parts(item: &Item) -> Option<(&String, &Who, &Bytes)> {
     match item {
-        Item::Record(record) => Some((&record.id, &record.patient, &record.document)),
+        Item::Record(record) => Some((&record.id, &record.patient, record.identity())),
         Item::Consent(consent) => Some((&consent.id, &consent.patient, &consent.document)),
         _ => None,
     }
@@ -72,6 +74,7 @@ impl Run<'_> {
     /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
     async fn write_entry_batch(&mut self, items: Vec<Doubted>) -> Result<Vec<IdentifiedItem<Entry>>, Halt> {
         let mut candidates = self.chart_candidates(items).await?;
+        Box::pin(self.keep_first_readings(&mut candidates)).await?;
         let mut findings = self.findings(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
         let jobs = differing.map(|(one, finding)| recognise(self.network, one, finding).boxed()).collect();
@@ -80,6 +83,40 @@ impl Run<'_> {
             self.identify(candidates, findings).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
         self.write_entries(ready).await?;
         Ok(waiting)
+    }
+
+    /// Gives a record the document of its first reading if the cluster knows it so, because a repeated import changes nothing.
+    /// A dry run lists those records, so that a clinician can compare them with the source.
+    async fn keep_first_readings(&mut self, candidates: &mut [Candidate<Entry>]) -> Result<(), Halt> {
+        let (mut asked, mut queries) = (Vec::new(), Vec::new());
+        for one in candidates {
+            let (Some(document), Content::Record { request, .. }) = (one.item.first_reading.take(), &one.item.content)
+            else {
+                continue;
+            };
+            let request = v1::AddRecordRequest { document, ..request.clone() };
+            let (sha256, nameless) =
+                (sha256(&request.document), one.query.nameless.as_ref().map(|_| nameless(&request)));
+            let query = v1::ItemQuery { id: one.id.to_wire(), sha256, nameless, ..one.query.clone() };
+            queries.extend([query.clone(), v1::ItemQuery { id: one.second_query().id, ..query.clone() }]);
+            asked.push((one, query, request.document));
+        }
+        let findings = self.network.compare(queries).await?;
+        for ((one, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
+            let stored = findings.iter().find(|it| it.exists && it.is_same);
+            let is_known = |it: &v1::ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
+            if let Content::Record { request, .. } = &mut one.item.content
+                && (stored.is_some() || findings.iter().any(is_known))
+            {
+                (request.document, one.content, one.query) = (document, short(&[&query.sha256]), query);
+            }
+            let is_listed = |it: &&v1::ItemFinding| !it.is_withdrawn && !it.is_changed_by_staff;
+            if let Some(stored) = stored.filter(is_listed).filter(|_| self.network.options.is_dry_run) {
+                let ids = [id_from(&stored.id)?, one.chart.patient];
+                self.list_stored(one.place, Phase::Records, ids, Fault::FormattedText.number());
+            }
+        }
+        Ok(())
     }
 
     /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
@@ -156,7 +193,7 @@ impl Run<'_> {
 
     /// Handles an entry that must not be written, and returns whether this entry is one.
     fn holds_entry(&mut self, one: &IdentifiedItem<Entry>) -> Result<bool, Halt> {
-        let (Entry { chart, doubt, content }, finding) = (&one.item, &one.finding);
+        let (Entry { chart, doubt, content, .. }, finding) = (&one.item, &one.finding);
         let kind = if matches!(content, Content::Consent(_)) { Kind::Consent } else { Kind::Record };
         match doubt {
             // A clinician has decided, and the row itself is already counted.
@@ -252,6 +289,10 @@ impl Run<'_> {
     ) -> Option<Candidate<Entry>> {
         let (label, _, document) = parts(&item)?;
         let has_own_id = !label.is_empty();
+        let (document, first_reading) = match &item {
+            Item::Record(record) => (&record.document, record.first_reading.clone()),
+            _ => (document, None),
+        };
         let mut query = v1::ItemQuery { unit_id: chart.unit.to_wire(), sha256: sha256(document), ..Default::default() };
         let (kind, id, record_kind, content) = match item {
             Item::Record(record) => {
@@ -283,7 +324,7 @@ impl Run<'_> {
             }
             _ => return None,
         };
-        let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content });
+        let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content, first_reading });
         Some(Candidate {
             place,
             kind,

@@ -74,7 +74,7 @@ impl Run<'_> {
         };
         let (phase, kinds, own, labels): (_, &[ItemKind], _, Vec<String>) = match item {
             Item::Record(it) => {
-                (Phase::Records, &[ItemKind::Record], (LabelKind::Record, &it.id), by_content("entry", &it.document))
+                (Phase::Records, &[ItemKind::Record], (LabelKind::Record, &it.id), by_content("entry", it.identity()))
             }
             Item::Consent(it) => {
                 (Phase::Records, &[ItemKind::Consent], (LabelKind::Consent, &it.id), by_content("entry", &it.document))

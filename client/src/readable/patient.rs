@@ -13,7 +13,9 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
     let sex = patient["gender"].as_str().map(|code| ("Sexo", words::code("gender", code).unwrap_or(code).to_owned()));
     let addresses = all(&patient["address"]).filter(|one| one["use"] != "old").map(|one| ("Endereço", address(one)));
-    let columns = all(&patient["extension"]).filter_map(column).map(|(title, value)| (title, value.to_owned()));
+    // A kept column is stored as the source wrote it, and an export in HTML writes "≥" as `&ge;`.
+    let decoded = |value| html_escape::decode_html_entities(value).into_owned();
+    let columns = all(&patient["extension"]).filter_map(column).map(|(title, value)| (title, decoded(value)));
     let facts = sex
         .into_iter()
         .chain(addresses)

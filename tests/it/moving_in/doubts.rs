@@ -151,6 +151,26 @@ pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {
     }
 }
 
+pub(super) async fn a_note_that_is_stored_in_its_first_reading_stays_as_it_is(world: &World) {
+    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("aspas") });
+    let patients = "Código;Nome;Nascimento\n1;Leocádia Valadares;01/02/1950\n";
+    let notes =
+        |text: &str| format!("Código;Código do paciente;Data;Evolução\nn;1;20/02/2024;{text}\n;1;21/02/2024;{text}\n");
+    // The plain text is the first reading of the RTF.
+    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &notes("Andou 5"))]);
+    assert!(folder.import(&software, &options).await.is_clean());
+    let rtf = r"{\rtf1 Andou 5\rquote}";
+    let later = format!("{};1;22/02/2024;{rtf}\n", notes(rtf));
+    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &later)]);
+    for counts in [(1, 2), (0, 3)] {
+        let report = folder.import(&software, &options).await;
+        assert!(report.is_clean() && report.stored_in_doubt.is_empty(), "{report:?}");
+        assert_eq!((report.records.new, report.records.unchanged), counts);
+    }
+    let foretold = folder.run(&software, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
+    assert_eq!(foretold.stored_in_doubt.iter().map(|item| item.line).collect::<Vec<_>>(), [2, 3]);
+}
+
 pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(world: &World) {
     let (software, options) = (world.through("centro"), of_source("marias"));
     let patients = "Código;Nome;Nascimento\n1042;Marieta Aparecida Queluz;01/02/1950\n\

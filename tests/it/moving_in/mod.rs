@@ -49,6 +49,7 @@ async fn a_clinic_moves_in() {
     doubts::a_corrected_answer_is_no_success_while_its_false_allergies_stay(&world).await;
     doubts::a_death_outlasts_an_export_that_has_lost_it(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
+    doubts::a_note_that_is_stored_in_its_first_reading_stays_as_it_is(&world).await;
     doubts::a_name_under_an_unknown_title_counts_without_a_table_of_patients(&world).await;
     doubts::a_resource_that_cannot_be_read_warns_in_its_chart(&world).await;
     doubts::a_dismissal_holds_for_every_importer_and_for_that_text_only(&world).await;

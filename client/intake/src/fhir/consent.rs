@@ -95,25 +95,8 @@ fn prose(fields: &Object<'_>) -> String {
     let html = if narrative.is_string() { narrative.text() } else { narrative.get("div").text() };
     let between_tags = html.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
     let title = fields.get("sourceAttachment").get("title").text();
-    without_entities(&between_tags.chain([title.as_ref()]).collect::<Vec<_>>().join(" "))
-}
-
-/// Decodes HTML entities, because `n&atilde;o` and `n&#227;o` must both be read as "no".
-fn without_entities(html: &str) -> String {
-    let mut pieces = html.split('&');
-    let mut text = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let (name, rest) = piece.split_once(';').filter(|(name, _)| name.len() <= 8).unwrap_or(("", piece));
-        let is_accented = ["tilde", "acute", "grave", "circ", "cedil"].iter().any(|accent| name.ends_with(accent));
-        let letter = match name.strip_prefix('#').map(|number| (number, number.strip_prefix(['x', 'X']))) {
-            Some((_, Some(hex))) => u32::from_str_radix(hex, 16).ok().and_then(char::from_u32),
-            Some((decimal, None)) => decimal.parse().ok().and_then(char::from_u32),
-            None => name.chars().next().filter(|_| is_accented),
-        };
-        text.push(letter.unwrap_or(' '));
-        text.push_str(rest);
-    }
-    text
+    // `n&atilde;o` and `n&#227;o` must both be read as "no".
+    html_escape::decode_html_entities(&between_tags.chain([title.as_ref()]).collect::<Vec<_>>().join(" ")).into_owned()
 }
 
 /// Combines the purposes from every member that may state one.

@@ -102,6 +102,7 @@ pub(super) fn record(
         authored,
         is_entered_in_error: is_entered_in_error(&resource.fields),
         document,
+        first_reading: None,
     })
 }
 

@@ -4,9 +4,9 @@ use super::document::{self, Kept};
 use super::fields::{Fields, tidy};
 use super::header::Heading;
 use super::titles::Detail;
-use super::{cells, consent, files, packed, times};
+use super::{cells, consent, entities, files, packed, times};
 use crate::DOCUMENT_BYTES_MAX;
-use crate::fault::Problem;
+use crate::fault::{Fault, Problem};
 use crate::item::{Attachment, Doubt, Item, Location, Mention, Moment, Owner, Phase, Record, Who};
 use crate::outline::Meaning;
 use crate::values::{self, key};
@@ -79,6 +79,8 @@ pub(super) struct Visit {
     pub(super) remarks: String,
     pub(super) is_deleted: bool,
     text: String,
+    /// The text of the [first reading](Record::first_reading).
+    first_reading: String,
     /// The image paths that a packed text names.
     images: Vec<String>,
 }
@@ -97,16 +99,19 @@ impl Visit {
 
     /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
     pub(super) fn take_text(fields: &mut Fields) -> Result<Self, Problem> {
-        let (mut paragraphs, mut images) = (Vec::new(), Vec::new());
+        let (mut readings, mut images) = ([Vec::new(), Vec::new()], Vec::new());
         for field in fields.take_all(Meaning::Text) {
             let heading = &fields.table.headings[field.column];
-            let text = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
-            let is_general = !heading.is(Meaning::Text, Detail::Labelled) && paragraphs.is_empty();
-            if !text.is_empty() {
-                paragraphs.push(if is_general { text } else { format!("{}: {text}", heading.label) });
+            let plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
+            for (paragraphs, text) in readings.iter_mut().zip([plain.text, plain.first_reading]) {
+                let is_general = !heading.is(Meaning::Text, Detail::Labelled) && paragraphs.is_empty();
+                if !text.is_empty() {
+                    paragraphs.push(if is_general { text } else { format!("{}: {text}", heading.label) });
+                }
             }
         }
-        Ok(Self { text: paragraphs.join("\n\n"), images, ..Self::default() })
+        let [text, first_reading] = readings.map(|paragraphs| paragraphs.join("\n\n"));
+        Ok(Self { text, first_reading, images, ..Self::default() })
     }
 
     pub(super) fn has_content(&self) -> bool {
@@ -129,16 +134,20 @@ impl Visit {
         if !self.remarks.is_empty() {
             kept.add("Cadastro nesta data", self.remarks.clone());
         }
-        let document = document::to_bytes(json!({
-            "resourceType": "ClinicalImpression",
-            "status": if self.is_deleted { "entered-in-error" } else { "completed" },
-            "subject": document::subject(&who),
-            "date": self.authored.map(document::date_time),
-            "assessor": document::reference(self.author.as_ref()),
-            "code": { "text": self.title },
-            "summary": self.text,
-            "note": kept.notes(),
-        }));
+        let document_of = |text: &str| {
+            document::to_bytes(json!({
+                "resourceType": "ClinicalImpression",
+                "status": if self.is_deleted { "entered-in-error" } else { "completed" },
+                "subject": document::subject(&who),
+                "date": self.authored.map(document::date_time),
+                "assessor": document::reference(self.author.as_ref()),
+                "code": { "text": self.title },
+                "summary": text,
+                "note": kept.notes(),
+            }))
+        };
+        let document = document_of(&self.text);
+        let first_reading = (self.first_reading != self.text).then(|| document_of(&self.first_reading));
         if document.len() <= DOCUMENT_BYTES_MAX || self.is_deleted {
             let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
             let record = Record {
@@ -148,10 +157,14 @@ impl Visit {
                 authored: self.authored,
                 is_entered_in_error: self.is_deleted,
                 document,
+                first_reading,
                 unit: None,
                 visit: None,
             };
             fields.give(Phase::Records, Ok(Item::Record(record)));
+        } else if first_reading.is_some() || entities::decode_document(&document).is_some() {
+            // A file is identified by its bytes, so the right text would enter the chart beside the first reading.
+            fields.give(Phase::Records, Err(Fault::FormattedText.into()));
         } else {
             document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
         }
@@ -183,6 +196,7 @@ impl Visit {
             authored: self.authored,
             is_entered_in_error: false,
             document,
+            first_reading: None,
             unit: None,
             visit: None,
         })
@@ -205,6 +219,7 @@ impl Visit {
             authored: None,
             is_entered_in_error: false,
             document,
+            first_reading: None,
             unit: None,
             visit: None,
         })

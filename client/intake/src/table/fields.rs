@@ -5,7 +5,7 @@ use super::document::Kept;
 use super::header::is_code;
 use super::rows::Row;
 use super::titles::Detail;
-use super::{FindFile, Table, cells};
+use super::{FindFile, Table, cells, entities};
 use crate::fault::{Fault, Problem};
 use crate::item::{Answer, Doubt, Entry, Item, Mention, Moment, Phase, Place, VisitAt, Who};
 use crate::outline::{Meaning, TableKind};
@@ -306,6 +306,9 @@ impl<'a> Fields<'a> {
         for (_, entry) in &mut self.entries {
             if let Ok(Item::Record(record)) = &mut entry.item {
                 record.visit = self.visit.clone().filter(|_| self.doubt.is_none());
+                if let Some(decoded) = entities::decode_document(&record.document) {
+                    record.first_reading.get_or_insert(std::mem::replace(&mut record.document, decoded));
+                }
             }
             // A refusal of photographs is never held, whatever doubt the row has.
             if !matches!(&entry.item, Ok(Item::Consent(consent)) if consent.answer != Answer::Given) {

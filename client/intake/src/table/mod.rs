@@ -15,6 +15,7 @@ mod corrections;
 mod delimited;
 mod document;
 mod doubts;
+mod entities;
 mod fields;
 mod files;
 mod header;

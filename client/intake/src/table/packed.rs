@@ -1,5 +1,6 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
+use super::{entities, rtf};
 use crate::fault::Fault;
 use crate::garbled;
 use serde_json::{Map, Value};
@@ -9,19 +10,6 @@ const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
 /// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
 const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
-#[rustfmt::skip]
-const ENTITIES: [(&str, char); 12] = [
-    ("nbsp", ' '), ("amp", '&'), ("lt", '<'), ("gt", '>'), ("quot", '"'), ("apos", '\''), ("ordm", 'º'), ("ordf", 'ª'), ("deg", '°'),
-    ("micro", 'µ'), ("ndash", '–'), ("mdash", '—'),
-];
-const ACCENTS: [(&str, char); 6] = [
-    ("grave", '\u{300}'),
-    ("acute", '\u{301}'),
-    ("circ", '\u{302}'),
-    ("tilde", '\u{303}'),
-    ("uml", '\u{308}'),
-    ("cedil", '\u{327}'),
-];
 
 fn unpack(cell: &str) -> Option<Value> {
     let json = cell
@@ -40,21 +28,43 @@ pub(super) fn names(cell: &str) -> String {
     list.iter().filter_map(|one| one["name"].as_str().or(one.as_str())).collect::<Vec<_>>().join(", ")
 }
 
-/// The cell as plain text. The paths of the images that it names are added to `images`.
-pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<String, Fault> {
+/// A cell as plain text.
+pub(super) struct Plain {
+    pub(super) text: String,
+    /// The text of the [first reading](crate::Record::first_reading).
+    pub(super) first_reading: String,
+}
+
+/// Returns the cell as plain text. The paths of the images that it names are added to `images`.
+pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<Plain, Fault> {
     if has_meaning_in_its_style(cell) {
         return Err(Fault::FormattedText);
     }
-    let plain = || super::rtf::text(cell).unwrap_or_else(|| Ok(without_html(cell)));
-    let text = unpack(cell).map_or_else(plain, |value| Ok(describe(&value, images)))?;
-    if garbled::has_garbled_escapes(cell, &text) { Err(Fault::FormattedText) } else { Ok(text) }
+    let plain = rtf::text(cell).unwrap_or_else(|| {
+        let text = unpack(cell).map_or_else(|| without_html(cell), |value| describe(&value, images));
+        Ok(Plain { first_reading: text.clone(), text })
+    })?;
+    if garbled::has_garbled_escapes(cell, &entities::decode_all(&plain.text)) {
+        Err(Fault::FormattedText)
+    } else {
+        Ok(plain)
+    }
 }
 
 /// Whether an HTML tag strikes words out or chooses a font of symbols. Either would vanish with its tag.
 fn has_meaning_in_its_style(cell: &str) -> bool {
     let mut tags = cell.split('<').skip(1).filter_map(|piece| Some(piece.split_once('>')?.0.to_ascii_lowercase()));
-    cell.contains("line-through")
-        || tags.any(|tag| tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings")))
+    cell.contains("line-through") || tags.any(|tag| chooses_symbols(&tag))
+}
+
+/// Whether an HTML tag in lower case chooses a font of symbols.
+pub(super) fn chooses_symbols(tag: &str) -> bool {
+    tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
+}
+
+/// Whether `raised` text would join the number `before` it, as 10³ would become 103.
+pub(super) fn is_exponent(before: &str, raised: &str) -> bool {
+    before.ends_with(|it: char| it.is_ascii_digit()) && raised.starts_with(|it: char| it.is_ascii_digit() || it == '-')
 }
 
 /// The recursion is bounded, because the JSON parser limits the depth.
@@ -107,27 +117,5 @@ fn without_html(text: &str) -> String {
             _ => ["<", piece],
         });
     }
-    lines(without_entities(&plain).lines().map(|line| line.trim().to_owned()))
-}
-
-pub(super) fn without_entities(text: &str) -> String {
-    let mut pieces = text.split('&');
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        match piece.split_once(';').and_then(|(name, rest)| Some((entity(name)?, rest))) {
-            Some((decoded, rest)) => plain.extend([decoded.as_str(), rest]),
-            None => plain.extend(["&", piece]),
-        }
-    }
-    super::cells::composed(&plain)
-}
-
-fn entity(name: &str) -> Option<String> {
-    if let Some(number) = name.strip_prefix('#') {
-        let code = number.strip_prefix(['x', 'X']).map_or_else(|| number.parse(), |hex| u32::from_str_radix(hex, 16));
-        return char::from_u32(code.ok()?).map(String::from);
-    }
-    let (letter, rest) = name.split_at_checked(1)?;
-    let accented = || ACCENTS.iter().find(|(known, _)| *known == rest).map(|(_, accent)| format!("{letter}{accent}"));
-    ENTITIES.iter().find(|(known, _)| *known == name).map(|(_, c)| c.to_string()).or_else(accented)
+    lines(entities::decode_basic(&plain).lines().map(|line| line.trim().to_owned()))
 }

@@ -1,11 +1,18 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
+use super::packed::{Plain, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 use std::collections::BTreeSet;
 
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
+/// The control words that the [first reading](crate::Record::first_reading) leaves out.
+#[rustfmt::skip]
+const SIGNS: [(&str, char); 14] = [
+    ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
+    ("qmspace", ' '), ("nestcell", ' '), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
+];
 
 /// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
 #[derive(Default)]
@@ -30,14 +37,22 @@ impl Fonts {
 
     /// Spaces and the bullet of a list look the same in every font.
     fn changes(&self, letter: char) -> bool {
-        self.of_symbols.contains(&self.current) && !letter.is_whitespace() && letter != '·'
+        self.of_symbols.contains(&self.current) && !letter.is_whitespace() && !"·•".contains(letter)
     }
 }
 
 /// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
-pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
-    let (mut rest, mut plain) =
-        (cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit()), String::new());
+pub(super) fn text(cell: &str) -> Option<Result<Plain, Fault>> {
+    let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
+    Some(read(body, &SIGNS).and_then(|(text, has_signs)| {
+        let first_reading = if has_signs { read(body, &[])?.0 } else { text.clone() };
+        Ok(Plain { text, first_reading })
+    }))
+}
+
+/// Returns the plain text, and whether one of `signs` is in it.
+fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault> {
+    let (mut plain, mut has_signs) = (String::new(), false);
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
@@ -68,17 +83,18 @@ pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
                 has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
                 let misleads = match word {
                     "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
-                    "super" => {
-                        plain.ends_with(|it: char| it.is_ascii_digit())
-                            && rest.starts_with(|it: char| it.is_ascii_digit() || it == '-')
-                    }
+                    "super" => is_exponent(&plain, rest),
                     "'" => has_other_code_page && !skips,
                     _ => is_unicode && has_other_skip,
                 };
-                if misleads && hidden_from.is_none() {
-                    return Some(Err(Fault::FormattedText));
+                // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
+                let is_symbol = word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with("SYMBOL");
+                if is_symbol || (misleads && hidden_from.is_none()) {
+                    return Err(Fault::FormattedText);
                 }
-                letter_of(word, number)
+                let sign = signs.iter().find(|(known, _)| *known == word).map(|(_, sign)| *sign);
+                has_signs |= sign.is_some();
+                sign.or_else(|| letter_of(word, number))
             }
             other => Some(other),
         };
@@ -86,13 +102,13 @@ pub(super) fn text(cell: &str) -> Option<Result<String, Fault>> {
             && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
         {
             if fonts.changes(letter) {
-                return Some(Err(Fault::FormattedText));
+                return Err(Fault::FormattedText);
             }
             plain.push(letter);
         }
     }
     // An export may have cut a long note off.
-    Some(if depth == 0 { Ok(plain.trim().to_owned()) } else { Err(Fault::FormattedText) })
+    if depth == 0 { Ok((plain.trim().to_owned(), has_signs)) } else { Err(Fault::FormattedText) }
 }
 
 /// Takes a control word with its number, or a control symbol.

@@ -67,7 +67,34 @@ fn struck_text_and_notes_on_cells_are_questions() {
 #[test]
 fn a_note_in_rtf_is_stored_as_its_text() {
     let cell = r"{\rtf1\ansi{\fonttbl{\f0 Arial;}}\f0\fs20 Press\'e3o \b 12x8\b0\par Retorno\u8211?logo \{a\}}";
-    assert_eq!(rtf::text(cell).unwrap().unwrap(), "Pressão 12x8\nRetorno–logo {a}");
+    assert_eq!(rtf::text(cell).unwrap().unwrap().text, "Pressão 12x8\nRetorno–logo {a}");
+}
+
+#[test]
+fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
+    let summaries = |outcome: Outcome| {
+        let Item::Record(record) = outcome.items().remove(0) else { panic!("the row is a note") };
+        let summary =
+            |document: &[u8]| serde_json::from_slice::<serde_json::Value>(document).unwrap()["summary"].clone();
+        [summary(&record.document), summary(record.identity())]
+    };
+    for (cell, text, first_reading) in [
+        ("<p>N&atilde;o: dose &ge; 5&#150;10 &frac12;</p>", "Não: dose ≥ 5–10 ½", "Não: dose &ge; 5\u{96}10 &frac12;"),
+        ("Flex&atilde;o &quot;boa&quot;", "Flexão \"boa\"", "Flex&atilde;o &quot;boa&quot;"),
+        ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
+        (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
+    ] {
+        let outcome = read(&format!("Paciente;Data;Evolução\nAna;15/01/2025;\"{cell}\"\n"));
+        assert_eq!(summaries(outcome), [text, first_reading]);
+    }
+    let page = |cell| {
+        let page = format!("<table><tr><td>Paciente<td>Data<td>Evolução<tr><td>Ana<td>15/01/2025<td>{cell}</table>");
+        read_sheet(page.as_bytes(), 0)
+    };
+    assert_eq!(summaries(page("dose &le; 2 m<sup>2</sup>")), ["dose ≤ 2 m2", "dose &le; 2 m2"]);
+    for cell in ["10<sup>3</sup> cópias", "100 <font face=Symbol>m</font>s"] {
+        assert_eq!(page(cell).summary(), ["2 FormattedText"], "{cell}");
+    }
 }
 
 #[test]
@@ -83,7 +110,8 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1 Joelho{\footnote evitar carga}}",
         r"{\rtf1 Flex\'e3o do joe",
         r"{\rtf1\ansi Flex\'c6o do p\'82}",
-        "\"<p>Repetir 10&#150;15 vezes</p>\"",
+        r"{\rtf1 Dose {\field{\*\fldinst SYMBOL 179 \\f Symbol}{\fldrslt}} 5}",
+        &format!(r"{{\rtf1 {}\rquote}}", "longo ".repeat(9_000)),
         "<p>100 <font face=Symbol>m</font>s</p>",
         "<p>Usa <span style='text-decoration: line-through'>dipirona</span></p>",
     ] {

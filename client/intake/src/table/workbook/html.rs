@@ -2,8 +2,8 @@
 
 use super::RowBuilder;
 use crate::fault::Fault;
-use crate::table::packed::without_entities;
 use crate::table::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use crate::table::{entities, packed};
 use crate::text::Decoded;
 use crate::{LINE_BYTES_MAX, garbled};
 use std::io::{self, BufRead, Read, Seek};
@@ -78,6 +78,12 @@ impl Page {
             "/td" | "/th" => self.end_cell(),
             "br" | "/p" | "/div" | "/li" => self.cell.iter_mut().for_each(|(text, _)| text.push('\n')),
             "s" | "del" | "strike" => self.filling.row.marks.is_struck = true,
+            "sup" if self.cell.as_ref().is_some_and(|(cell, _)| packed::is_exponent(cell, text)) => {
+                self.filling.row.fault = Some(Fault::FormattedText);
+            }
+            _ if self.cell.is_some() && packed::chooses_symbols(&tag) => {
+                self.filling.row.fault = Some(Fault::FormattedText)
+            }
             _ => {}
         }
         self.filling.row.marks.is_struck |= tag.contains("line-through");
@@ -109,8 +115,9 @@ impl Page {
 
     fn end_cell(&mut self) {
         let Some((text, width)) = self.cell.take() else { return };
-        let lines =
-            text.lines().map(|line| without_entities(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
+        let lines = text
+            .lines()
+            .map(|line| entities::decode_basic(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
         self.filling.put(self.column, lines.collect::<Vec<_>>().join("\n"));
         self.column = (self.column + width).min(COLUMNS_MAX);
     }
