@@ -26,7 +26,13 @@ async function makeCentroServe() {
   await desk.waitForTimeout(6_000);
   process.kill(world.pages.jardins, "SIGCONT");
 }
-const times = [];
+/** The worker's route, and what made it choose that route. */
+const routeOf = (page) =>
+  page.evaluate(async () => {
+    const { route, cause = "never moved" } = await (await caches.match("/state")).json();
+    return `${route} (${cause})`;
+  });
+const [times, routes] = [[], []];
 for (let n = 0; n < PLUGS; n++) {
   if ([0, 3].includes(n % 4)) await makeCentroServe();
   await ready(desk);
@@ -34,6 +40,7 @@ for (let n = 0; n < PLUGS; n++) {
   const hora = clock(420 + 30 * n);
   await desk.goto(`${origin("centro")}/agendamento?${new URLSearchParams({ paciente: patient, dia: DAY, hora, ...seat })}`);
   await desk.waitForTimeout(1_000 + Math.random() * 2_000);
+  assert.match(await routeOf(desk), /^local/);
   const began = Date.now();
   pullPlug();
   await desk.getByRole("button", { name: "Agendar", exact: true }).click({ noWaitAfter: true });
@@ -41,15 +48,28 @@ for (let n = 0; n < PLUGS; n++) {
   times.push(Date.now() - began);
   assert(!(await desk.innerText("body")).includes("a confirmar"));
   await sees(desk, AT_THE_DOOR);
+  routes.push(await routeOf(desk));
   powerOn();
   await returned(desk);
 }
 await desk.goto(`${origin("centro")}/agenda?dia=${DAY}`);
 await sees(desk, `${PLUGS + 1} agendamentos`);
-console.log(`plugs, the leader's first: ${times.join(" ")} ms`);
+console.log(`plugs, the leader's first: ${times.join(" ")} ms, through ${routes.join(", ")}`);
 times.sort((a, b) => a - b);
 within("the median", times[PLUGS / 2], 8_000);
 within("the worst", times[PLUGS - 1], 15_000);
+
+// So soon after an outage, the gateway still admits every browser that gives its server up. The worker's regular looks are
+// switched off, so only the early way could move this tab, whose click takes a second and whose probes take two.
+const [worker] = desk.context().serviceWorkers();
+await worker.evaluate(`{
+  const real = fetch;
+  self.setInterval = () => 0;
+  self.fetch = (request, options) => pause(request === "/pulso" ? 2_000 : request.mode === "navigate" ? 1_000 : 0).then(() => real(request, options));
+}`);
+await desk.reload();
+await desk.waitForTimeout(3_000);
+assert.match(await routeOf(desk), /^local/);
 await browser.close();
 
 // Playwright cannot drive the Firefox that people use.
@@ -62,7 +82,7 @@ const firefox = await require("puppeteer-core").launch({
   extraPrefsFirefox: { "network.proxy.type": 0, "network.trr.mode": 5 },
 });
 const says = (page, text) => page.evaluate((part) => document.body.innerText.includes(part), text).catch(() => false);
-const shows = (page, text) => until(() => says(page, text)).catch(async () => assert.fail(`no "${text}" in: ${await page.content()}`));
+const shows = (page, text) => until(() => says(page, text)).catch(async () => assert.fail(`no "${text}" by the route ${await routeOf(page).catch(String)} in: ${await page.content()}`));
 const press = (page, name) => page.$$eval("main button", (all, text) => all.find(({ innerText }) => innerText === text).click(), name);
 const room = await firefox.newPage();
 await room.goto(`${origin("centro")}/entrar`);
@@ -82,11 +102,14 @@ await room.bringToFront();
 await room.goto(`${origin("centro")}/prontuario?paciente=${patient}`);
 await room.type("[name=texto]", "Escrita no Firefox");
 await lead("centro");
+assert.match(await routeOf(room), /^local/);
 const began = Date.now();
 pullPlug();
 await Promise.all([press(photos, "Salvar fotos"), press(room, "Salvar")]);
 await Promise.all([shows(room, "Dados salvos"), shows(photos, "Foto guardada em dois locais")]);
-within("both saved in Firefox", Date.now() - began, 15_000);
+const took = Date.now() - began;
+console.log(`a note and a photograph in Firefox: ${took} ms, through ${await routeOf(room)}`);
+within("both saved in Firefox", took, 8_000);
 assert.equal((await room.$$("article ::-p-text(Escrita no Firefox)")).length, 1);
 // A bookmark carries no pass, and still finds the open desk.
 await room.goto(`${origin("centro")}/agenda?dia=${DAY}`).catch(() => {});

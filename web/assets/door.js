@@ -15,6 +15,7 @@
  * @typedef {object} Stored
  * @property {string} secret
  * @property {Route} route
+ * @property {Desk | "locked" | "missed by others"} [cause] What made the worker choose that route.
  * @property {string} waiting How many changes the unit's computer held alone when it last said so.
  * @property {number} [heardAt] When that was, by this browser's clock.
  * @property {boolean} [sawStop] It had contact with the network then, and this browser found it out of service right afterwards.
@@ -29,11 +30,9 @@ const SETTINGS = { door: "", contact: "" };
 
 /** A pulse comes back within two seconds. A request that takes longer makes the worker look, and a slow one switches nothing. */
 const SUSPECT_MS = 2_500;
-/** A person's request gets its first look sooner. */
-const FIRST_LOOK_MS = 500;
 const PROBE_MS = 1_500;
-/** While a probe waits, the worker asks this often whether the other nodes miss the computer too. */
-const EARLY_KNOCK_MS = 150;
+/** When a person's request takes this long, the worker begins to ask, at this interval, whether the other nodes miss the computer. */
+const [LATE_MS, EARLY_KNOCK_MS] = [500, 150];
 /** For a computer whose last answer to a probe was late. */
 const SLOW_PROBE_MS = 7_000;
 const KNOCK_MS = 6_000;
@@ -91,6 +90,10 @@ let isLocked = false;
 let needsCard = false;
 /** @type {Promise<void> | undefined} */
 let looking;
+/** @type {Promise<void> | undefined} */
+let leaving;
+/** Counts the answers of the unit's computer. */
+let answers = 0;
 
 /** @returns {Promise<void>} */
 async function load() {
@@ -143,6 +146,7 @@ async function untilAnswered(request, signal) {
 
 /** @param {Response} answer @param {Stored} state @returns {void} */
 function learn({ headers }, state) {
+  answers++;
   desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
   isLocked = headers.has("plantao-locked");
   if (headers.has("plantao-mark")) followMark(headers.get("plantao-mark") ?? "");
@@ -266,30 +270,18 @@ async function comeBack(state) {
   return isBack && seat === seating;
 }
 
-/** Ends when the other nodes miss the computer too, which is usually before the probe's time is over.
- * @param {Stored} state @param {AbortSignal} probing @returns {Promise<undefined>} */
-async function missedByOthers(state, probing) {
-  do await pause(EARLY_KNOCK_MS);
-  while (!probing.aborted && !(await doorServes(state, { isEarly: true })));
-}
-
-/** A late answer shows that the computer is slow and not silent, so the next probes wait for it.
- * @param {Stored} state @returns {Promise<Response | undefined>} */
-function probe(state) {
+/** A late answer shows that the computer is slow and not silent, so the next probes wait for it. @returns {Promise<Response | undefined>} */
+function probe() {
   const askedAt = Date.now();
   const asking = send("/pulso", { signal: AbortSignal.timeout(SLOW_PROBE_MS) }).then((answer) => {
     slowUntil = answer.ok && Date.now() - askedAt > PROBE_MS ? Date.now() + STEADY_MS : 0;
     return answer;
   }, expectUnanswered);
-  if (askedAt < slowUntil) return asking;
-  const probing = new AbortController();
-  const early = desk === "works" && state.route === "local" ? [missedByOthers(state, probing.signal)] : [];
-  return Promise.race([asking, pause(PROBE_MS), ...early]).finally(() => probing.abort());
+  return askedAt < slowUntil ? asking : Promise.race([asking, pause(PROBE_MS)]);
 }
 
-/** Chooses the route. @param {Stored} state @returns {Promise<void>} */
-async function choose(state) {
-  const answer = await probe(state);
+/** Takes in what the computer has answered, or that it is silent. @param {Response | undefined} answer @param {Stored} state @returns {void} */
+function judge(answer, state) {
   // A proxy in front of a dead page answers too.
   if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
   else [desk, isLocked] = ["silent", false];
@@ -298,8 +290,36 @@ async function choose(state) {
   worksSince = desk === "works" ? worksSince || Date.now() : 0;
   if (["silent", "down"].includes(desk) && wasInContact && Date.now() - (state.heardAt ?? 0) < WITNESS_MS) note(state, { sawStop: true });
   isRehearsal = desk === "rehearsal" || (isRehearsal && desk === "works");
+}
+
+/** @param {Stored} state @param {Route} route @param {Stored["cause"]} cause @returns {Promise<void>} */
+async function move(state, route, cause) {
+  if (state.route === route) return;
+  note(state, { route, cause });
+  leg.abort();
+  leg = new AbortController();
+  await tell({ route, desk });
+}
+
+/** Moves sooner than a look would, but only if the other nodes miss the computer too. Any answer of the computer ends this wait,
+ * and so does its time, without a verdict. @param {Stored} state @returns {Promise<void>} */
+async function leaveEarly(state) {
+  const [before, askedAt] = [answers, Date.now()];
+  const isSilent = () => answers === before && desk === "works" && state.route === "local" && Date.now() - askedAt < SUSPECT_MS;
+  if (askedAt < slowUntil || !isSilent()) return;
+  send("/pulso", { signal: AbortSignal.timeout(SLOW_PROBE_MS) }).then(() => answers++, expectUnanswered);
+  do await pause(EARLY_KNOCK_MS);
+  while (isSilent() && !(await doorServes(state, { isEarly: true })));
+  if (!isSilent()) return;
+  judge(undefined, state);
+  await move(state, "door", "missed by others");
+}
+
+/** Chooses the route. @param {Stored} state @returns {Promise<void>} */
+async function choose(state) {
+  judge(await probe(), state);
   const isWanted = desk === "works" || desk === "usable";
-  const wasLocked = isLocked;
+  const [wasLocked, next] = [isLocked, /** @type {Route} */ (state.route === "local" ? "door" : "local")];
   needsCard = wasLocked && !(await doorServes(state));
   let switches;
   if (wasLocked) switches = state.route === "local" && !needsCard;
@@ -308,11 +328,7 @@ async function choose(state) {
     const isSteady = worksSince > 0 && Date.now() - worksSince > STEADY_MS && saves === 0;
     switches = (isWanted || desk === "rehearsal") && (isSteady || !(await doorServes(state))) && (await comeBack(state));
   }
-  if (!switches) return;
-  note(state, { route: state.route === "local" ? "door" : "local" });
-  leg.abort();
-  leg = new AbortController();
-  await tell({ route: state.route, desk });
+  if (switches) await move(state, next, wasLocked ? "locked" : desk);
 }
 
 /** One look at a time. @param {Stored} state @returns {Promise<void>} */
@@ -335,7 +351,8 @@ async function attempt(request, ask, state, deadline) {
     // A save or a download may take long while its route answers.
     if (desk === "silent" && Date.now() > deadline && (state.route === "local" || !(await doorServes(state)))) ending.abort();
   }, SUSPECT_MS);
-  const firstLook = request.headers.has("plantao-background") ? undefined : setTimeout(() => look(state), FIRST_LOOK_MS);
+  const onLate = () => (leaving ??= leaveEarly(state).finally(() => (leaving = undefined)));
+  const late = request.headers.has("plantao-background") ? undefined : setTimeout(onLate, LATE_MS);
   try {
     if (state.route === "local") return await untilAnswered((own) => askLocal(request, ask, state, own), signal);
     const seat = seating;
@@ -348,7 +365,7 @@ async function attempt(request, ask, state, deadline) {
     return unwrap(answer, ask);
   } finally {
     clearInterval(watching);
-    clearTimeout(firstLook);
+    clearTimeout(late);
   }
 }
 

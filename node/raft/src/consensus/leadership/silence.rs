@@ -14,8 +14,10 @@ use tokio::time::Instant;
 
 use crate::consensus::adapter::profile::Timers;
 use crate::consensus::adapter::types::LeaderId;
-use crate::consensus::links::delays::{ANSWER_TIME_MIN, UsualDelay};
+use crate::consensus::links::delays::UsualDelay;
 
+/// A probe's timeout on a low-latency link is this time plus the usual delay.
+const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
 /// How long a link is watched before its delays count as known.
 const LEARNING_TIME: Duration = Duration::from_secs(2);
 
@@ -74,7 +76,7 @@ impl HeartbeatDelays {
         let link = heard.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
         let delay = link.delay.get();
         let late_at = heard_at + self.timers.heartbeat() + delay;
-        Some(Patience { heard_at, late_at, probe_time: ANSWER_TIME_MIN + delay })
+        Some(Patience { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
     }
 
     fn heard(&self) -> MutexGuard<'_, Heard> {

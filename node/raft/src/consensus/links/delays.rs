@@ -10,8 +10,9 @@ use tokio::time::Instant;
 
 /// Lower bound of the usual delay, even on the best link.
 const DELAY_MIN: Duration = Duration::from_millis(50);
-/// An answer on a low-latency link gets this time besides its usual delays.
-pub(in crate::consensus) const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
+/// The answer to a Hello gets this time besides its usual delays. TCP resends a lost packet after 200 ms, and a busy server or
+/// the start of an upload on a slow link delays an answer about as long.
+const HELLO_TIME_MIN: Duration = Duration::from_millis(400);
 /// A longer wait for an answer is an outage, and says nothing about the link while it works.
 const OUTAGE: Duration = Duration::from_secs(3);
 const PERIOD: Duration = Duration::from_secs(15 * 60);
@@ -67,7 +68,7 @@ impl AnswerTimes {
     /// Returns since when this node has waited for `peer`, if the link does not explain that wait.
     pub(super) fn overdue_since(&self, peer: u64, now: Instant) -> Option<Instant> {
         let peer = self.0.get(&peer)?;
-        peer.awaited_since.filter(|since| now - *since > ANSWER_TIME_MIN + peer.usual.get() * 2)
+        peer.awaited_since.filter(|since| now - *since > HELLO_TIME_MIN + peer.usual.get() * 2)
     }
 
     pub(super) fn retain(&mut self, peers: &BTreeSet<u64>) {

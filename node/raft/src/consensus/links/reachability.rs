@@ -354,7 +354,7 @@ impl Reachability {
     }
 
     /// Whether the answer of `peer` to a Hello is later than the link explains, and no node has passed on a newer report of it.
-    /// This is the earliest sign that a node has stopped, but one lost packet can look the same.
+    /// This is the earliest sign that a node has stopped, but a server that stalls for a second looks the same.
     #[must_use]
     pub fn is_overdue(&self, peer: u64, now: Instant) -> bool {
         let Some(since) = self.answer_times().overdue_since(peer, now.into()) else { return false };
@@ -656,15 +656,15 @@ mod tests {
         assert_eq!(overdue([200, 900]), [false, false], "the first call has to connect");
         answer(900);
         ask(1_000);
-        assert_eq!(overdue([1_200, 1_201]), [false, true]);
-        answer(1_400);
+        assert_eq!(overdue([1_500, 1_501]), [false, true]);
+        answer(1_600);
         ask(2_000);
-        assert_eq!(overdue([2_900, 2_901]), [false, true], "the false suspicion made it patient");
+        assert_eq!(overdue([3_600, 3_601]), [false, true], "the false suspicion made it patient");
         answer(60_000);
         ask(61_000);
-        assert_eq!(overdue([61_900, 61_901]), [false, true], "an outage teaches nothing");
+        assert_eq!(overdue([62_600, 62_601]), [false, true], "an outage teaches nothing");
         links.learn(vec![said(2, seconds(0), Vec::new())], at(61_500));
-        assert_eq!(overdue([61_901, 70_000]), [false, false], "another node has heard it since");
+        assert_eq!(overdue([62_601, 70_000]), [false, false], "another node has heard it since");
     }
 
     #[test]
