@@ -26,6 +26,10 @@ const QUEUE_TIME: Duration = Duration::from_millis(30);
 const DELAY_MIN: Duration = Duration::from_millis(100);
 /// The initial buffer size. It drains in about a quarter of a second at 1 Mbit/s, which is too short to start an election.
 const BYTES_FIRST: u32 = 32 << 10;
+/// That rate in bytes a second. A link with a long round trip begins with the larger buffer that it would settle at there.
+const RATE_FIRST: u128 = 125_000;
+/// After a pause, TCP's slow start limits the rate for about this many round trips, so the rate shows no queue.
+const SLOW_START_ROUND_TRIPS: u32 = 4;
 /// The smallest send buffer that Linux allows: about two packets.
 const BYTES_MIN: u32 = 4_608;
 /// The largest send buffer that Linux's autotuning gives a socket.
@@ -91,8 +95,12 @@ impl Line {
 impl AsyncRead for Line {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let read = Pin::new(&mut self.tcp).poll_read(cx, buf);
-        if read.is_ready() && self.buffer.round_trip.is_none() {
-            self.buffer.round_trip = self.buffer.first_write.map(|at| at.elapsed());
+        if read.is_ready()
+            && self.buffer.round_trip.is_none()
+            && let Some(at) = self.buffer.first_write
+        {
+            let bytes = self.buffer.note_round_trip(at.elapsed());
+            self.resize(bytes);
         }
         read
     }
@@ -137,6 +145,9 @@ struct SendBuffer {
     first_write: Option<Instant>,
     /// The time from the first write to the next read. In a TLS handshake that is one round trip at either end.
     round_trip: Option<Duration>,
+    /// `None` while the writer waits for room, because that wait is no pause.
+    last_write: Option<Instant>,
+    slow_start_until: Option<Instant>,
     mode: Mode,
     /// `None` after a change of size, because the next refill then says nothing about the link's rate.
     refill: Option<Refill>,
@@ -168,6 +179,8 @@ impl SendBuffer {
             bytes_max,
             first_write: None,
             round_trip: None,
+            last_write: None,
+            slow_start_until: None,
             mode: Mode::Following,
             refill: None,
             drained_bytes: 0,
@@ -175,9 +188,30 @@ impl SendBuffer {
         }
     }
 
+    /// Returns the size to begin with.
+    fn note_round_trip(&mut self, round_trip: Duration) -> u32 {
+        self.round_trip = Some(round_trip);
+        self.set(self.bytes_at(RATE_FIRST).max(BYTES_FIRST), Mode::Following)
+    }
+
+    /// Returns the time in which a full buffer should drain.
+    fn target_delay(&self) -> Duration {
+        // The factor is above 1, because Linux counts its bookkeeping into the buffer, which takes almost half on a slow link.
+        (self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME).max(DELAY_MIN)
+    }
+
+    fn bytes_at(&self, rate: u128) -> u32 {
+        u32::try_from(rate * self.target_delay().as_millis() / 1_000).unwrap_or(u32::MAX)
+    }
+
     /// Returns the new size when the time to compete has ended.
     fn note_write(&mut self, bytes: usize, now: Instant) -> Option<u32> {
         self.first_write.get_or_insert(now);
+        if let (Some(before), Some(round_trip)) = (self.last_write.replace(now), self.round_trip)
+            && now - before > self.target_delay()
+        {
+            self.slow_start_until = Some(now + round_trip * SLOW_START_ROUND_TRIPS);
+        }
         if let Some(refill) = &mut self.refill {
             refill.first_write.get_or_insert(now);
             refill.bytes += bytes as u64;
@@ -188,6 +222,7 @@ impl SendBuffer {
 
     /// Returns the new size when enough has been measured.
     fn note_full(&mut self, now: Instant) -> Option<u32> {
+        self.last_write = None;
         if let Some(refill) = &self.refill {
             let (waited, took) = (refill.first_write? - refill.full_at, now - refill.full_at);
             // If the writer was mostly idle, the interval measures the writer and not the link.
@@ -197,17 +232,16 @@ impl SendBuffer {
             }
         }
         self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
-        // The factor is above 1, because Linux counts its bookkeeping into the buffer, which takes almost half on a slow link.
-        let delay = (self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME).max(DELAY_MIN);
         let rate = (u128::from(self.drained_bytes) * 1_000_000).checked_div(self.drained_time.as_micros())?;
-        let wanted = u32::try_from(rate * delay.as_millis() / 1_000).unwrap_or(u32::MAX);
+        let (wanted, delay) = (self.bytes_at(rate), self.target_delay());
         // Spare capacity shows sooner, so measure for less time. A new connection should not start slowly.
         let time_needed = if wanted > self.bytes * 3 / 2 { delay / 2 } else { delay };
         (self.drained_time >= time_needed).then(|| self.decide(wanted, now))
     }
 
     fn decide(&mut self, wanted: u32, now: Instant) -> u32 {
-        let wanted = wanted.clamp(self.bytes / STEP_MAX, self.bytes * STEP_MAX);
+        let is_starting = self.slow_start_until.is_some_and(|until| now < until);
+        let wanted = wanted.clamp(if is_starting { self.bytes } else { self.bytes / STEP_MAX }, self.bytes * STEP_MAX);
         let (bytes, mode) = match self.mode {
             Mode::Competing { .. } => (self.bytes, self.mode),
             _ if wanted > BYTES_MIN => (wanted, Mode::Following),
@@ -271,6 +305,28 @@ mod tests {
             send(&mut buffer, &mut now, 35, 1_000_000, Duration::ZERO);
             assert!(buffer.bytes <= 110_000, "after {foreign_ms} ms: {} bytes", buffer.bytes);
         }
+    }
+
+    #[test]
+    fn only_a_long_round_trip_begins_with_a_larger_buffer() {
+        let first = |ms| SendBuffer::new(BYTES_MAX).note_round_trip(Duration::from_millis(ms));
+        assert_eq!([1, 80, 200].map(first), [BYTES_FIRST, BYTES_FIRST, 66_250]);
+    }
+
+    #[test]
+    fn slow_start_after_a_pause_does_not_count_as_a_slow_link() {
+        let (mut buffer, mut now, round_trip) = (SendBuffer::new(BYTES_MAX), Instant::now(), ROUND_TRIP * 10);
+        let first = buffer.note_round_trip(round_trip);
+        buffer.note_write(100, now);
+        now += Duration::from_secs(60);
+        let mut sizes = Vec::new();
+        for _ in 0..8 {
+            buffer.note_write(10_000, now);
+            buffer.note_full(now);
+            sizes.push(buffer.bytes);
+            now += round_trip;
+        }
+        assert!(sizes[..4] == [first; 4] && sizes[7] < first / 2, "a rate that stays low does count: {sizes:?}");
     }
 
     #[test]
