@@ -34,7 +34,7 @@ use cluster::{
     addresses, bench, certificates, clocks, copies, damaged_log, disk_space, doctor, faults, lead, links, machine,
     members, quorum, starting, survivor, upgrade, wiped,
 };
-use images::{image_faults, image_keeping, image_refusals, proof, storing, upload_steps};
+use images::{frozen_node, image_faults, image_keeping, image_refusals, proof, storing, upload_steps};
 use support::world::World;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,6 +153,17 @@ async fn a_network_in_trouble_keeps_images() {
     image_faults::a_fourth_node_takes_the_place_of_one_that_is_away(&mut world).await;
     world.network.digests_agree().await;
     trail::nobody_had_to_be_woken(&world);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn streams_do_not_wait_for_a_frozen_node() {
+    let world = World::start(&[]).await;
+    frozen_node::an_upload_does_not_wait_for_a_frozen_holder(&world).await;
+    frozen_node::an_upload_leaves_its_frozen_node(&world).await;
+    frozen_node::a_download_leaves_its_frozen_node(&world).await;
+    frozen_node::a_watch_leaves_its_frozen_node(&world).await;
+    world.network.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -96,6 +96,8 @@ pub enum OpenError {
 pub(crate) struct Endpoint {
     address: String,
     channels: Vec<Channel>,
+    /// This connection carries only health checks, so that none waits behind an image. It opens on first use.
+    spare: Channel,
     /// `None` for a local Unix socket.
     tls: Option<ClientTls>,
     has_detours: bool,
@@ -113,14 +115,20 @@ impl Endpoint {
         let options = &ChannelOptions { shunned_until, ..options.channel.clone() };
         let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let dial = detours.dial(address, tls, options);
-        let channels = (0..connections.clamp(1, CONNECTIONS_MAX))
-            .map(|_| match &dial {
+        let open = || {
+            let opened = match &dial {
                 Some(dial) => transport::channel_by(Arc::clone(dial), address, options),
                 None => transport::channel(tls, &target, options),
-            })
-            .collect::<Result<_, _>>()
-            .map_err(|source| OpenError::Channel { address: address.to_owned(), source })?;
-        Ok(Self { address: address.to_owned(), channels, tls: Some(tls.clone()), has_detours: dial.is_some() })
+            };
+            opened.map_err(|source| OpenError::Channel { address: address.to_owned(), source })
+        };
+        Ok(Self {
+            address: address.to_owned(),
+            channels: (0..connections.clamp(1, CONNECTIONS_MAX)).map(|_| open()).collect::<Result<_, _>>()?,
+            spare: open()?,
+            tls: Some(tls.clone()),
+            has_detours: dial.is_some(),
+        })
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -129,6 +137,10 @@ impl Endpoint {
 
     pub(crate) fn channel(&self, lane: usize) -> Channel {
         self.channels[lane % self.channels.len()].clone()
+    }
+
+    pub(crate) fn spare_channel(&self) -> Channel {
+        self.spare.clone()
     }
 }
 
@@ -150,7 +162,13 @@ impl AdminNode {
         });
         let channel = tonic::transport::Endpoint::from_static("http://localhost").connect_with_connector_lazy(connect);
         Self {
-            endpoint: Endpoint { address, channels: vec![channel], tls: None, has_detours: false },
+            endpoint: Endpoint {
+                address,
+                channels: vec![channel.clone()],
+                spare: channel,
+                tls: None,
+                has_detours: false,
+            },
             policy: RetryPolicy::default(),
         }
     }
@@ -441,6 +459,12 @@ impl Cluster {
 
     pub(crate) fn endpoint(&self, at: usize) -> &Endpoint {
         &self.shared.endpoints[at % self.shared.endpoints.len()]
+    }
+
+    /// Returns the indexes of all other endpoints, in the order in which they follow `at`.
+    pub(crate) fn others(&self, at: usize) -> impl Iterator<Item = usize> + use<> {
+        let count = self.endpoint_count();
+        (1..count).map(move |distance| (at + distance) % count)
     }
 
     pub(crate) fn lane(&self) -> usize {

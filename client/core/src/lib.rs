@@ -29,6 +29,7 @@ pub mod retry;
 pub mod routes;
 pub mod services;
 pub mod shell;
+mod silence;
 pub mod time;
 pub mod topology;
 pub mod transport;

@@ -13,6 +13,7 @@
 use crate::connect::Cluster;
 use crate::error::{Answer, Error, NOT_DONE, OUTCOME_KEY};
 use crate::id::Id;
+use crate::silence::Watchdog;
 use crate::transport::ConnectError;
 use plantao_message::Phrase;
 use plantao_proto::refusal::worded_status;
@@ -21,8 +22,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
-use tonic_health::pb::HealthCheckRequest;
-use tonic_health::pb::health_client::HealthClient;
 
 /// The timeouts and the backoff of calls. The number of attempts follows from these times.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -162,7 +161,8 @@ where
             }
         };
         let elsewhere = async {
-            for other in other_endpoints_after_silence(cluster, at).await {
+            Watchdog::new(cluster).missed_check(cluster, at).await;
+            for other in cluster.others(at) {
                 let was_open = is_open_elsewhere.swap(true, Ordering::Relaxed);
                 match attempt(cluster.endpoint(other).channel(cluster.lane())).await {
                     Err(status)
@@ -190,19 +190,6 @@ where
             Err(status) => tokio::time::sleep(tries.failed(status)?).await,
         }
     }
-}
-
-/// Waits until the node at `at` misses a health check, and then returns the other endpoints in order. A node that is only slow
-/// with one request still answers health checks.
-async fn other_endpoints_after_silence(cluster: &Cluster, at: usize) -> Vec<usize> {
-    let (count, step) = (cluster.endpoint_count(), cluster.policy().attempt_timeout / 15);
-    let check = async || {
-        tokio::time::sleep(step).await;
-        let mut health = HealthClient::new(cluster.endpoint(at).channel(cluster.lane()));
-        tokio::time::timeout(step * 2, Box::pin(health.check(HealthCheckRequest::default()))).await.is_ok()
-    };
-    while count > 1 && check().await {}
-    (1..count).map(|distance| (at + distance) % count).collect()
 }
 
 /// The retry state of one call. It is not generic over the message, so it is compiled once and not for each rpc.

@@ -8,11 +8,15 @@ use plantao_client::images::{
     FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, SourceError, image_id, is_new, sha256_of,
     upload_id,
 };
+use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::{ImageCommitted, MediaType, ReadImageRequest, UploadState};
 use std::fs::File;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
 
 const MIB: usize = 1 << 20;
 
@@ -279,4 +283,39 @@ async fn an_image_is_read_whole_or_in_part_and_kept_only_when_it_is_right() {
     let unknown = ReadImageRequest { image_id: Id::from_bytes([3; 16]).to_wire(), ..what(0, 0) };
     let read = cluster.read_image(unknown, |_| Ok(())).await;
     assert!(matches!(read, Err(ReadError::Call(Error::NotFound(_)))), "{read:?}");
+}
+
+/// Forwards each connection to `node` at 400 kB/s towards it. Returns the address and the count of connections.
+async fn slow_uplink(node: String) -> (String, Arc<AtomicUsize>) {
+    let (listener, connections) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(AtomicUsize::new(0)));
+    let (address, count) = (listener.local_addr().unwrap().to_string(), Arc::clone(&connections));
+    tokio::spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            count.fetch_add(1, Ordering::Relaxed);
+            let (mut requests, mut to_client) = client.into_split();
+            let (mut answers, mut to_node) = TcpStream::connect(&node).await.unwrap().into_split();
+            tokio::spawn(async move { tokio::io::copy(&mut answers, &mut to_client).await });
+            tokio::spawn(async move {
+                let mut piece = vec![0; 16 << 10];
+                while let Ok(bytes @ 1..) = requests.read(&mut piece).await
+                    && to_node.write_all(&piece[..bytes]).await.is_ok()
+                {
+                    tokio::time::sleep(Duration::from_nanos(bytes as u64 * 2_500)).await;
+                }
+            });
+        }
+    });
+    (address, connections)
+}
+
+#[tokio::test]
+async fn a_slow_uplink_is_not_taken_for_a_silent_node() {
+    let (network, far, near) = (Network::new(), Clinic::default(), Clinic::default());
+    let (slow, connections) = slow_uplink(network.serve(1, &far).await).await;
+    let cluster = network.client("a", &[slow, network.serve(2, &near).await], RetryPolicy::default());
+    let (new, content) = (new(1), content(MIB));
+    put(&cluster, &new, &content).await.unwrap();
+    assert!(near.0.lock().unwrap().gallery.uploads.is_empty(), "the upload left its node");
+    assert!(kept(&far, new.image_id) == content);
+    assert_eq!(connections.load(Ordering::Relaxed), 2, "a health check waits behind the image, so the spare opens");
 }

@@ -34,7 +34,7 @@ enum Step {
 
 const STEPS: [Step; 5] = [Step::Announced, Step::Begun, Step::OnTwoSites, Step::Proposed, Step::Committed];
 
-fn signal(world: &World, node: &str, signal: Signal) {
+pub(super) fn signal(world: &World, node: &str, signal: Signal) {
     let pid = world.network.node(node).pid().and_then(|pid| Pid::from_raw(pid.try_into().unwrap())).unwrap();
     kill_process(pid, signal).unwrap();
 }

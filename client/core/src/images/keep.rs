@@ -59,9 +59,11 @@ impl Cluster {
             ..file.description.clone()
         };
         // The outbox calls stay with one node, even if the upload fails over.
-        let node = self.apart();
+        let (node, at) = (self.apart(), self.current());
         for _ in 0..=RESTARTS_MAX {
             if !node.keeps_files(&description).await? {
+                // If that question has found the node silent, the upload need not find it again.
+                self.go(at, node.current());
                 let cut_off = async {
                     loop {
                         tokio::time::sleep(ASK_EVERY).await;

@@ -5,6 +5,7 @@ use super::calls::client;
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
+use crate::silence::Watchdog;
 use bytes::Bytes;
 use plantao_message::Phrase;
 use plantao_proto::public::v1;
@@ -58,7 +59,7 @@ impl Cluster {
         use v1::read_image_response::Part as Piece;
         let mut first: Option<v1::ImageHeader> = None;
         let (mut done, mut sha256) = (0_u64, Sha256::new());
-        let mut moved_at = Instant::now();
+        let (mut moved_at, mut watchdog) = (Instant::now(), Watchdog::new(self));
         loop {
             let rest = first.as_ref().map(|header| v1::ReadImageRequest {
                 offset: header.offset + done,
@@ -66,7 +67,7 @@ impl Cluster {
                 ..request.clone()
             });
             let asked = rest.unwrap_or_else(|| request.clone());
-            let stream = self.read(|channel, timeout| {
+            let stream = self.open_stream(|channel, timeout| {
                 // The timeout covers only the start of the response. The bytes may take any time.
                 let message = self.request(asked.clone());
                 async move {
@@ -75,9 +76,10 @@ impl Cluster {
                     tokio::time::timeout(timeout, opening).await.map_err(late)?
                 }
             });
-            let mut stream = stream.await?;
+            let (at, mut stream) = stream.await?;
             let broken = loop {
-                let message = match tokio::time::timeout(STALL_TIME_MAX, stream.message()).await {
+                let message = async { watchdog.guard(self, at, stream.message()).await? };
+                let message = match tokio::time::timeout(STALL_TIME_MAX, message).await {
                     Ok(Ok(Some(message))) => message,
                     Ok(Ok(None)) => break None,
                     Ok(Err(status)) => break Some(status),
@@ -101,7 +103,6 @@ impl Cluster {
                 break;
             }
             let status = broken.unwrap_or_else(|| Status::data_loss("the stream ended early"));
-            let at = self.current();
             if Error::is_final(status.code()) || moved_at.elapsed() > STALL_TIME_MAX {
                 return Err(Error::of_stream(&status, self.endpoint(at).address()).into());
             }

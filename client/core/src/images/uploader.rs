@@ -19,7 +19,9 @@ use crate::error::{Answer, Error};
 use crate::id::Id;
 use crate::retry;
 use crate::services::{LINEARIZABLE, limited, written};
+use crate::silence::Watchdog;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use plantao_message::{Phrase, code};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::finish_upload_response::Result as Finish;
@@ -75,6 +77,8 @@ enum Step {
 pub(super) struct Uploader<'a> {
     cluster: Cluster,
     parent: &'a Cluster,
+    /// The watchdog follows the parent's timeouts, because those of `cluster` allow for the wait for other sites.
+    watchdog: Watchdog,
     file: FileDescription,
     source: Reading,
     upload: Id,
@@ -110,6 +114,7 @@ impl<'a> Uploader<'a> {
         Self {
             cluster: parent.with_policy(policy).apart(),
             parent,
+            watchdog: Watchdog::new(parent),
             upload: file.first_upload,
             file,
             source,
@@ -218,9 +223,26 @@ impl<'a> Uploader<'a> {
         }
     }
 
+    /// Makes a call that is safe to repeat, and repeats it at the next endpoint if the node is silent.
+    async fn ask<T>(&mut self, call: impl Fn(&Cluster) -> BoxFuture<'_, T>) -> T {
+        loop {
+            let at = self.cluster.current();
+            match self.watchdog.guard(&self.cluster, at, call(&self.cluster)).await {
+                Ok(answer) => return answer,
+                Err(_) => self.leave(at),
+            }
+        }
+    }
+
+    fn leave(&self, at: usize) {
+        self.cluster.leave(at);
+        self.parent.leave(at);
+    }
+
     async fn begin(&mut self) -> Result<(), PutError> {
         loop {
-            match self.cluster.begin_upload(self.begin_request()).await {
+            let request = self.begin_request();
+            match self.ask(|cluster| cluster.begin_upload(request.clone())).await {
                 Ok(upload) => {
                     if self.take(&upload)? {
                         if self.next > 0 {
@@ -254,7 +276,8 @@ impl<'a> Uploader<'a> {
         if self.moved.elapsed() > self.options.patience {
             return Err(self.stalled().into());
         }
-        match self.cluster.upload_status(self.upload).await {
+        let upload = self.upload;
+        match self.ask(|cluster| cluster.upload_status(upload)).await {
             Ok(upload) => {
                 if self.take(&upload)? {
                     Ok(())
@@ -307,8 +330,7 @@ impl<'a> Uploader<'a> {
             _ if self.moved.elapsed() > self.options.patience => Step::End(self.stalled()),
             _ => {
                 self.failures = self.failures.saturating_add(1);
-                self.cluster.leave(at);
-                self.parent.leave(at);
+                self.leave(at);
                 Step::Leave
             }
         }
@@ -326,7 +348,7 @@ impl<'a> Uploader<'a> {
             let upload_id = if sequence == first { upload.clone() } else { Default::default() };
             v1::UploadRequest { upload_id, sequence, data }
         };
-        match self.stream(call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
+        match self.stream(at, call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
             Ok(response) => {
                 let upload =
                     response.into_inner().upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))?;
@@ -368,7 +390,7 @@ impl<'a> Uploader<'a> {
             let sha256 = sha256.to_vec().into();
             part(Part::Finish(v1::FinishUploadRequest { header: Some(last_header), upload_id: upload, sha256, bytes }))
         };
-        let answer = match self.stream(call, tx, wrap, Some(end)).await? {
+        let answer = match self.stream(at, call, tx, wrap, Some(end)).await? {
             Ok(response) => response.into_inner(),
             Err(status) => {
                 self.doubt(&status, at);
@@ -400,9 +422,10 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// Feeds `call` with chunks from `self.next` on, and then `end`, until it answers.
+    /// Feeds `call` with chunks from `self.next` on, and then `end`, until the node at `at` answers or is silent.
     async fn stream<M, T, C, E>(
         &mut self,
+        at: usize,
         call: C,
         tx: mpsc::Sender<M>,
         wrap: impl Fn(u32, Bytes) -> M,
@@ -413,7 +436,8 @@ impl<'a> Uploader<'a> {
         E: FnOnce([u8; 32]) -> M,
     {
         let begun = tokio::time::Instant::now();
-        let mut call = pin!(call);
+        let call = self.watchdog.guard(&self.cluster, at, call);
+        let mut call = pin!(async { call.await? });
         let (first, count) = (self.next, self.source.chunk_count());
         let given = self.options.sha256;
         let (source, teller) = (&mut self.source, self.teller);
@@ -478,7 +502,8 @@ impl<'a> Uploader<'a> {
             let at = self.cluster.current();
             let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
             let call = finishing.send(channel, self.cluster.timed((), ANSWER_MAX));
-            let answered = tokio::time::timeout(ANSWER_MAX, call).await;
+            let call = self.watchdog.guard(&self.cluster, at, call);
+            let answered = tokio::time::timeout(ANSWER_MAX, async { call.await? }).await;
             let status = match answered {
                 Ok(Ok(response)) => match response.into_inner().response_to::<v1::FinishUploadRequest>().result {
                     Some(Finish::Committed(committed)) => {

@@ -195,8 +195,19 @@ impl Cluster {
         F: Fn(Channel, Duration) -> Fut,
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
+        Ok(self.open_stream(call).await?.1)
+    }
+
+    /// As [`Self::read`], and also returns the index of the endpoint that answered, where a stream goes on.
+    pub(crate) async fn open_stream<T, F, Fut>(&self, call: F) -> Result<(usize, T), Error>
+    where
+        F: Fn(Channel, Duration) -> Fut,
+        Fut: Future<Output = Result<Response<T>, Status>>,
+    {
         let until = Instant::now() + self.policy().read_deadline;
-        Ok(retry::call(self, Intent::Read, until, call).await?.message)
+        let answered = retry::call(self, Intent::Read, until, call).await?;
+        let at = self.addresses().iter().position(|address| *address == answered.endpoint);
+        Ok((at.expect("the answer came from one of the endpoints"), answered.message))
     }
 
     /// Returns a write's request id, and the deadline for its retries.

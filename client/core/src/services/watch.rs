@@ -2,6 +2,7 @@
 
 use crate::connect::Cluster;
 use crate::error::Error;
+use crate::silence::Watchdog;
 use futures_util::stream::{self, Stream};
 use plantao_message::Phrase;
 use plantao_proto::public::v1;
@@ -137,8 +138,10 @@ impl Watching {
                     Err(error) => Some(Err(WatchError::Lost(error))),
                 },
                 Some((at, mut stream)) => {
-                    match tokio::time::timeout(SILENCE_MAX, stream.message()).await {
-                        Ok(Ok(Some(message))) => {
+                    let message = tokio::time::timeout(SILENCE_MAX, stream.message());
+                    let message = Watchdog::for_idle_stream(&self.cluster).guard(&self.cluster, at, message).await;
+                    match message {
+                        Ok(Ok(Ok(Some(message)))) => {
                             self.stream = Some((at, stream));
                             match message.event {
                                 Some(event) => {
@@ -152,10 +155,12 @@ impl Watching {
                             }
                         }
                         // The stream broke, ended or went silent. In each case another node may continue it.
-                        Ok(Ok(None) | Err(_)) | Err(_) => {
+                        _ => {
+                            let policy = self.cluster.policy();
+                            let pause = if self.lost_since.is_some() { policy.pause_max } else { policy.pause_min };
                             self.lost_since.get_or_insert_with(Instant::now);
                             self.cluster.leave(at);
-                            tokio::time::sleep(self.cluster.policy().pause_max).await;
+                            tokio::time::sleep(pause).await;
                             None
                         }
                     }
@@ -176,16 +181,15 @@ impl Watching {
             self.request.from_index = self.place.next;
             self.place.resume();
         }
-        let at = self.cluster.current();
-        let stream = self
+        let opened = self
             .cluster
-            .read(|channel, _| {
+            .open_stream(|channel, _| {
                 // No deadline: it would end the stream.
                 let message = self.cluster.request(self.request.clone());
                 async move { ChangeServiceClient::new(channel).watch(message).await }
             })
             .await?;
-        self.stream = Some((at, stream));
+        self.stream = Some(opened);
         Ok(())
     }
 }

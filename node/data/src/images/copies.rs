@@ -246,6 +246,12 @@ impl Copies {
         self.off_site_too && off_site && !self.entries.is_empty() && self.sites() < SITES_MIN
     }
 
+    /// Whether the upload counts on a node that still lacks a chunk.
+    pub(super) fn waits_for(&self, node: NodeId) -> bool {
+        let lacks = |target: &Target| target.held.len() < self.entries.len();
+        self.targets.get(&node).is_some_and(|target| self.is_fed(target) && !target.failing && lacks(target))
+    }
+
     /// Returns the nodes that currently fail to accept chunks.
     pub(super) fn failing(&self) -> BTreeSet<NodeId> {
         self.targets.iter().filter(|(_, target)| target.failing).map(|(node, _)| *node).collect()

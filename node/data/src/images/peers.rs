@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tonic::{Code, Request, Response, Status};
 
 /// Chunks under way to one node, and as many from it: enough to fill a link of 1 Gbit/s over 30 ms, and at most
@@ -35,6 +35,8 @@ const LATER_TIME_MAX: Duration = Duration::from_secs(300);
 const QUESTION_TIME_MAX: Duration = Duration::from_secs(5);
 /// Timeout for a request that reads up to [`CHALLENGE_CHUNKS_MAX`] chunks from a disk.
 const READ_TIME_MAX: Duration = Duration::from_secs(30);
+/// How often a request that a client waits for checks whether its node is silent.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Why a request to another node's `ChunkService` failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -97,6 +99,21 @@ impl ChunkPeers {
         let now = std::time::Instant::now();
         let links = self.consensus.reachability().links(&[], now);
         !links.iter().any(|link| link.from == self.us.node && link.to == node.0 && !link.reachable)
+    }
+
+    /// Whether a node is unreachable, or has just stopped answering. This is a reason to ask other nodes too, and may be wrong.
+    pub(super) fn is_silent(&self, node: NodeId) -> bool {
+        self.consensus.reachability().is_overdue(node.0, std::time::Instant::now()) || !self.is_reachable(node)
+    }
+
+    /// Completes once a node is silent while `is_awaited` holds. A node that has only just returned gets a moment to answer.
+    pub(super) async fn silence_of(&self, node: NodeId, is_awaited: impl Fn() -> bool) {
+        loop {
+            sleep(LOOK_EVERY).await;
+            if is_awaited() && self.is_silent(node) {
+                return;
+            }
+        }
     }
 
     async fn permit(&self, node: NodeId, puts: bool) -> Option<OwnedSemaphorePermit> {

@@ -261,7 +261,7 @@ impl Images {
             let holder = holders.0.get(node);
             let is_near = holder.is_some_and(|holder| Some(&holder.site) == here.as_ref());
             let is_off_site = holder.is_none_or(|holder| holder.off_site);
-            (*node != self.node(), !self.peers().is_reachable(*node), !is_near, is_off_site)
+            (*node != self.node(), self.peers().is_silent(*node), !is_near, is_off_site)
         });
         nodes
     }

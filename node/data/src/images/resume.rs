@@ -74,7 +74,7 @@ impl Images {
     /// Starts sending the session's chunks to the nodes of its placement, for as long as the session lives.
     pub(super) fn feed(&self, session: &Arc<Session>) {
         for node in session.with_copies(Copies::nodes) {
-            if node != self.node() && !self.peers().is_reachable(node) {
+            if node != self.node() && self.peers().is_silent(node) {
                 session.change(|copies| copies.mark(node, true));
             }
             session.feed(self, node);
@@ -140,16 +140,17 @@ impl Images {
         }
     }
 
-    /// Collects the upload's notes from this node and from the other nodes of its placement.
+    /// Collects the upload's notes from this node and from the other nodes of its placement, except silent ones.
     async fn notes_of(&self, session: &Session) -> Vec<(NodeId, Vec<super::Note>)> {
         let mut notes = vec![(self.node(), self.chunks().notes().of(session.upload))];
         let others = session.with_copies(Copies::nodes).into_iter().filter(|node| *node != self.node());
-        let asked = others.map(|node| async move { (node, self.peers().notes(node, session.upload).await) });
-        for (node, answer) in futures_util::future::join_all(asked).await {
-            if let Ok(answer) = answer {
-                notes.push((node, answer));
+        let asked = others.map(|node| async move {
+            tokio::select! {
+                answer = self.peers().notes(node, session.upload) => Some((node, answer.ok()?)),
+                () = self.peers().silence_of(node, || true) => None,
             }
-        }
+        });
+        notes.extend(futures_util::future::join_all(asked).await.into_iter().flatten());
         notes
     }
 }

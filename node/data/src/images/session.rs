@@ -316,7 +316,14 @@ impl Session {
 
     /// Starts the task that feeds one node, for as long as the session lives.
     pub(super) fn feed(self: &Arc<Self>, images: &Images, node: NodeId) {
-        work::spawn(feed(Arc::clone(self), images.clone(), node));
+        let (session, images) = (Arc::clone(self), images.clone());
+        work::spawn(async move {
+            tokio::select! {
+                biased;
+                () = feed(Arc::clone(&session), images.clone(), node) => {}
+                () = mark_while_silent(&session, &images, node), if node != images.node() => {}
+            }
+        });
     }
 }
 
@@ -346,6 +353,15 @@ pub(super) fn refused(error: IngestError, sequence: u32) -> Error {
 enum Sent {
     Kept(u32, super::ChunkReceipt),
     Failed(u32, Option<LocalFault>),
+}
+
+/// Marks a node as failing long before its connection times out, so that the upload goes on with other nodes. The chunks in
+/// flight stay so, and the node's next receipt removes the mark. Never returns.
+async fn mark_while_silent(session: &Session, images: &Images, node: NodeId) {
+    loop {
+        images.peers().silence_of(node, || session.with_copies(|copies| copies.waits_for(node))).await;
+        session.change(|copies| copies.mark(node, true));
+    }
 }
 
 async fn feed(session: Arc<Session>, images: Images, node: NodeId) {

@@ -1,0 +1,120 @@
+//! Uploads, downloads and watches go on while Jardins is frozen, long before a keep-alive would close their connections.
+
+#![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
+
+use super::upload_steps::{lead, signal};
+use crate::support::gallery::{MIB, consent, dicom, image, put, read_request, reads_back};
+use crate::support::world::{DAY, NOON, SOFTWARE, World, booking};
+use futures_util::StreamExt;
+use plantao_client::Cluster;
+use plantao_client::images::Progress;
+use plantao_client::services::WatchEvent;
+use plantao_proto::public::v1::{self as wire, MediaType};
+use plantao_tests::benchmark::within;
+use plantao_tests::wait::until;
+use rustix::process::Signal;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// The limit includes the rest of the transfer.
+const WAIT_MAX: Duration = Duration::from_secs(3);
+/// A node takes a shorter silence for the usual delay of the link, and would wait longer in the next test.
+const OUTAGE: Duration = Duration::from_millis(4_500);
+
+struct Freeze<'a> {
+    world: &'a World,
+    began: OnceLock<Instant>,
+}
+
+impl<'a> Freeze<'a> {
+    async fn under_leader(world: &'a World, leader: &str) -> Self {
+        until("working links", || async {
+            let links = world.network.status("centro").await.map_err(|error| error.to_string())?.links;
+            if links.iter().all(|link| link.reachable) { Ok(()) } else { Err(format!("{links:?}")) }
+        })
+        .await;
+        lead(world, leader).await;
+        Self { world, began: OnceLock::new() }
+    }
+
+    fn begin(&self) {
+        self.began.get_or_init(|| {
+            signal(self.world, "jardins", Signal::STOP);
+            Instant::now()
+        });
+    }
+
+    async fn end(self, what: &str) {
+        let began = *self.began.get().unwrap();
+        let took = began.elapsed();
+        sleep_until(began + OUTAGE).await;
+        signal(self.world, "jardins", Signal::CONT);
+        println!("{what}: {took:.1?}");
+        within(what, took, WAIT_MAX);
+    }
+}
+
+fn at_jardins(world: &World) -> Cluster {
+    world.network.client(SOFTWARE, &["jardins", "centro"])
+}
+
+pub(crate) async fn an_upload_does_not_wait_for_a_frozen_holder(world: &World) {
+    let agreed = consent(world, world.patients[0]).await;
+    // The file is larger than the node's buffer, which the frozen holder never empties.
+    let (bytes, new) = (dicom(200, 7 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
+    let freeze = Freeze::under_leader(world, "centro").await;
+    freeze.begin();
+    let stored = put(&world.through("centro"), &new, &bytes).await.unwrap().image.unwrap();
+    freeze.end("an upload with a frozen holder").await;
+    assert!(stored.sites >= 2 && stored.off_site, "{stored:?}");
+}
+
+pub(crate) async fn an_upload_leaves_its_frozen_node(world: &World) {
+    let agreed = consent(world, world.patients[0]).await;
+    // The first file takes one call, and the second resumes from the chunks that Centro has.
+    for (seed, size, frozen_at, leader) in [(201, MIB, MIB, "jardins"), (202, 9 * MIB, 6 * MIB, "centro")] {
+        let (bytes, new) = (dicom(seed, size), image(world, world.patients[0], agreed, MediaType::Dicom));
+        let freeze = Freeze::under_leader(world, leader).await;
+        let tell = |progress| match progress {
+            Progress::Sent { bytes } if bytes >= frozen_at as u64 => freeze.begin(),
+            _ => {}
+        };
+        let stored = at_jardins(world).put_image(&new, Arc::new(bytes.clone()), tell).await.unwrap();
+        freeze.end(&format!("an upload of {size} bytes through a frozen node")).await;
+        assert!(stored.image.unwrap().sites >= 2);
+        reads_back(world, new.image_id, &bytes, &["centro"]).await;
+    }
+}
+
+pub(crate) async fn a_download_leaves_its_frozen_node(world: &World) {
+    let agreed = consent(world, world.patients[0]).await;
+    let (bytes, new) = (dicom(203, 5 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
+    let (freeze, mut found) = (Freeze::under_leader(world, "centro").await, Vec::new());
+    put(&world.through("centro"), &new, &bytes).await.unwrap();
+    let sink = |piece: bytes::Bytes| {
+        freeze.begin();
+        found.extend_from_slice(&piece);
+        Ok(())
+    };
+    at_jardins(world).read_image(read_request(new.image_id), sink).await.unwrap();
+    freeze.end("a download from a frozen node").await;
+    assert!(found == bytes);
+}
+
+pub(crate) async fn a_watch_leaves_its_frozen_node(world: &World) {
+    let freeze = Freeze::under_leader(world, "centro").await;
+    let request = wire::WatchRequest { modules: vec![wire::Module::Agenda.into()], ..Default::default() };
+    let mut watch = Box::pin(at_jardins(world).watch(request));
+    assert!(matches!(watch.next().await, Some(Ok(WatchEvent::Started { .. }))));
+    freeze.begin();
+    let slot = world.jardins.slot(0, NOON + DAY, 30);
+    let booked = world.through("centro").book(booking(world.patients[0], slot)).await.unwrap();
+    let change = loop {
+        if let WatchEvent::Change(change) = watch.next().await.unwrap().unwrap() {
+            break change;
+        }
+    };
+    freeze.end("a watch at a frozen node").await;
+    assert_eq!(change.index, booked.index);
+}
