@@ -2,7 +2,6 @@
 //!
 //! Scripts must treat a code that is not in the table as a failure.
 
-use plantao_text::warnings::{DISK_HANGS, Kind};
 use plantao_text::{Lang, say};
 use std::process::ExitCode;
 
@@ -104,8 +103,9 @@ impl Exit {
             1201 | 1212 | 1628 | 2655 | 9083 => Self::NotFound,
             1202 | 1204 | 1211 | 1608 | 2402 | 2403 => Self::Busy,
             2104 => Self::Unknown,
-            // Warnings with lower codes, and the warning of a hung disk, are excluded because they also refuse requests.
-            2120.. if Kind::exists(code) && code != DISK_HANGS.code => Self::Degraded,
+            // These are the codes of findings. A hung disk (2308) and the findings with lower codes also refuse requests.
+            2120..=2124 | 2301..=2307 | 2309..=2342 | 2347 | 2348 | 2350..=2354 | 2360..=2364 | 2366 => Self::Degraded,
+            2371..=2377 | 2380..=2384 | 2661 | 2662 | 3101..=3104 => Self::Degraded,
             1213 | 1742 | 2346 | 2681..=2687 | 1751 | 1752 | 2671..=2675 | 9082 | 9101 => Self::Refused,
             9001..=9003 | 9005 | 9007 | 9010..=9012 | 9018 | 9029 | 9033 | 9040 | 9060 => Self::Usage,
             1820..=1822 => Self::Refused,

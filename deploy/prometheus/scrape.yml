@@ -1,11 +1,9 @@
-# Part of prometheus.yml. `network` separates the clusters that one Prometheus watches; `place` is `unit` or `off-site`: an
-# off-site node lacks the root key by design, so that raises no alert.
+# Part of prometheus.yml. `network` separates the clusters that one Prometheus watches. Any node reports the whole cluster, so
+# one target is enough. With a second one, the loss of the first is a fault of that node and wakes nobody.
 rule_files: [rules.yml]
 scrape_configs:
   - job_name: plantao
     scrape_interval: 10s
     static_configs:
-      - targets: ["centro.example:7403", "jardins.example:7403"]
-        labels: { network: estetica-sul, place: unit }
-      - targets: ["cofre.example:7403"]
-        labels: { network: estetica-sul, place: off-site }
+      - targets: ["centro.example:7403", "cofre.example:7403"]
+        labels: { network: estetica-sul }

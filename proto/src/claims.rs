@@ -2,6 +2,7 @@
 
 use crate::public::v1::Claim;
 use crate::public::v1::claim::{State, Weight};
+use plantao_message::Text;
 
 impl Claim {
     /// Returns `holds`, `fails`, `unknown`, or `limit` for a claim about something that the clinic has not set up or cannot have.
@@ -13,6 +14,21 @@ impl Claim {
             State::Fails => "fails",
             State::Unspecified => "unknown",
         }
+    }
+
+    /// Returns why the claim does not hold. A cause without a sentence is shown by its name.
+    #[must_use]
+    pub fn why(&self) -> Text {
+        match &self.what {
+            Some(what) => what.into(),
+            None => Text::Literal(self.cause.clone()),
+        }
+    }
+
+    /// Returns what to do about the cause, which may be nothing.
+    #[must_use]
+    pub fn help(&self) -> Text {
+        self.remedy.as_ref().map(Text::from).unwrap_or_default()
     }
 
     /// Merges a node's own claims into `all`. Its bad news is adopted, because only that node knows the details. Its good news is

@@ -6,6 +6,7 @@
 
 mod claims;
 pub mod fhir;
+mod findings;
 pub mod imports;
 pub mod limits;
 pub mod person;

@@ -37,7 +37,7 @@ fn alerts() -> BTreeSet<String> {
     let rules = read("deploy/prometheus/rules.yml");
     let found: BTreeSet<String> =
         rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).map(str::to_owned).collect();
-    assert!(found.len() > 10, "only {found:?}: is this the file?");
+    assert!(found.len() > 2, "only {found:?}: is this the file?");
     found
 }
 
@@ -62,9 +62,7 @@ fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
     assert_eq!(alerts, pages("docs/operations/alerts"), "rules and docs/operations/alerts");
     assert_eq!(alerts, pages("docs/operations/alertas"), "rules and docs/operations/alertas");
     // The alerts that `plantao explain` knows.
-    let tool = read("text/src/alerts.rs");
-    let known: BTreeSet<String> =
-        tool.lines().filter_map(|line| line.strip_prefix("    \"")?.strip_suffix("\",")).map(str::to_owned).collect();
+    let known = BTreeSet::from_iter(plantao_text::alerts::ALERTS.iter().map(|alert| alert.name.to_owned()));
     assert_eq!(alerts, known, "rules and text/src/alerts.rs");
     let rules = read("deploy/prometheus/rules.yml");
     for alert in &alerts {
@@ -84,7 +82,7 @@ fn alerts_and_board_use_metrics_that_exist() {
     assert_eq!(unknown_metrics("sum(plantao_no_such_thing) + plantao_raft_term"), ["plantao_no_such_thing"]);
     for file in ["deploy/prometheus/rules.yml", "deploy/prometheus/rules_test.yml", "deploy/grafana/plantao.json"] {
         let text = read(file);
-        assert!(metric_names(&text).len() > 4, "{file} uses no metric");
+        assert!(metric_names(&text).len() > 2, "{file} uses no metric");
         assert_eq!(unknown_metrics(&text), Vec::<String>::new(), "{file} uses metrics that no node serves");
     }
     // The alerts and the dashboard must use a fair number of the metrics.

@@ -2,10 +2,12 @@
 //! stale. `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-tests --test it reference` rewrites the pages.
 
 use crate::support::world::PROGRAM;
+use plantao_message::Text;
 use plantao_node_data::metrics;
-use plantao_node_services::monitoring::health::CASES;
+use plantao_node_services::monitoring::finding::{Kind, Mail, Severity};
+use plantao_node_services::monitoring::todo::table;
 use plantao_tests::json_tables::{SCHEMA, Tables};
-use plantao_text::{Lang, doctor, door};
+use plantao_text::{Lang, door};
 use plantao_tidy::{assert_current, assert_none, root, strings_of};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::process::CommandExt as _;
@@ -157,43 +159,68 @@ fn the_page_of_metrics_is_current() {
 }
 
 const CHECKS: &str = "\
-This page lists every result of [`plantao doctor`](../operations/monitoring.md#doctor), with its remedy after the arrow.
-With `-o json`, the key `id` names the check, and `case` the result.
+This page lists every kind of [finding](../operations/monitoring.md#findings), with its remedy after the arrow.
 The sign … stands for a name or a measured value.
+The metric `plantao_findings` names a finding by its *kind*.
+`plantao doctor -o json` names it by its check, in the key `id`, and by its *case*.
 ";
+
+fn row_of_kind(kind: &Kind) -> String {
+    let sentences = kind.sentences(&vec![Text::Literal("…".to_owned()); kind.values.len()]);
+    let [en, pt] = [Lang::En, Lang::PtBr].map(|lang| sentences.each_ref().map(|text| lang.say(text))).map(with_remedy);
+    let severity = match kind.severity {
+        Severity::Fault(urgency) => format!("fault, {urgency:?}"),
+        Severity::Task(urgency) | Severity::Missing(urgency) => format!("task, {urgency:?}"),
+        other => format!("{other:?}"),
+    };
+    let is_listed = matches!(kind.severity, Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_));
+    let mail = match kind.mail {
+        Mail::Reminded if is_listed && !severity.ends_with("Risk") => "reminder",
+        Mail::Reminded | Mail::NotSent => "",
+        _ => "yes",
+    };
+    let case = kind.check.split_once(' ').map(|(_, case)| format!("`{case}`")).unwrap_or_default();
+    let code = if kind.code == 0 { String::new() } else { format!("PLT-{}", kind.code) };
+    let (name, claim) = (format!("`{}`", kind.short_name()), kind.claim.map_or("", |claim| claim.name()));
+    row(&[&name, &case, &code, &severity.to_lowercase(), claim, mail, &en, &pt])
+}
+
+fn with_remedy([what, remedy]: [String; 2]) -> String {
+    if remedy.is_empty() { what } else { format!("{what} → {remedy}") }
+}
 
 #[test]
 fn the_page_of_checks_is_current() {
-    let (values, languages) = (vec!["…".to_owned(); 9], [Lang::En, Lang::PtBr]);
-    let mut checks = BTreeMap::<String, String>::new();
-    let mut add = |id: &str, case: &str, texts: [(String, &str); 2]| {
-        let [en, pt] = texts.map(|(seen, fix)| if fix.is_empty() { seen } else { format!("{seen} → {fix}") });
-        checks.entry(id.to_owned()).or_default().push_str(&row(&[&format!("`{case}`"), &en, &pt]));
+    let (languages, mut checks) = ([Lang::En, Lang::PtBr], BTreeMap::<String, String>::new());
+    for kind in table().filter(|kind| kind.check != "D38 {key}") {
+        *checks.entry(kind.check.split(' ').next().unwrap().to_owned()).or_default() += &row_of_kind(kind);
+    }
+    let mut add = |id: &str, case: &str, severity: &str, [en, pt]: [String; 2]| {
+        *checks.entry(id.to_owned()).or_default() += &row(&["", &format!("`{case}`"), "", severity, "", "", &en, &pt]);
     };
-    for case in CASES {
-        let portuguese = doctor::of_node(case.id, case.name, &values).unwrap();
-        add(case.id, case.name, [(case.told(&values), case.help), portuguese]);
+    let lacks = read("text/messages/en/finding.ftl");
+    let lacks = lacks.split_once("finding-staff-lack =").unwrap().1.split_once(".fix").unwrap().0;
+    for case in lacks.split(['[', ']']).skip(1).step_by(2).filter(|case| !["unlisted", "unproved"].contains(case)) {
+        add("D38", case, "effect", languages.map(|lang| with_remedy(door::lack(lang, case).into())));
     }
-    // The lists of the CLI's own cases are private, so each string of their source is tried as a name.
-    let strings = strings_of(&read("text/src/doctor.rs"));
-    for case in strings.iter().zip(&strings[1..]).filter_map(|(id, name)| doctor::of_tool(id, name)) {
-        add(case.id, case.name, languages.map(|lang| case.told(lang, &values)));
+    // The CLI makes the checks that only the caller can make, and has their sentences under these ids.
+    for line in read("text/messages/en/health.ftl").lines().filter(|line| line.starts_with("health-d3")) {
+        let id = line.split(' ').next().unwrap();
+        let values = ["file", "days", "mode", "ms", "count", "all", "why", "name", "other", "versions"];
+        let values = Vec::from(values.map(|name| (name.into(), Text::Literal("…".to_owned()))));
+        let texts =
+            [id.to_owned(), format!("{id}.fix")].map(|id| Text::Message { id: id.into(), values: values.clone() });
+        let words = |lang: Lang| with_remedy(texts.each_ref().map(|text| lang.translate(text).unwrap_or_default()));
+        add(&id[7..10].to_uppercase(), &id[11..], "", languages.map(words));
     }
-    let messages = read("text/messages/en/gateway.ftl");
-    for name in BTreeSet::from_iter(messages.split(['[', ']']).skip(1).step_by(2)) {
-        let texts = languages.map(|lang| door::lack(lang, name));
-        // For an unknown name, the lookup returns the name itself.
-        if texts[0].0 != name {
-            add("D38", name, texts.each_ref().map(|(seen, fix)| (seen.clone(), fix.as_str())));
-        }
-    }
-    assert!(checks["D38"].contains("`ok`") && checks["D38"].contains("`one-unit`"));
-    let (mut body, head) = (CHECKS.to_owned(), table_head(&["case", "English", "português"]));
+    let head = table_head(&["kind", "case", "code", "severity", "claim", "e-mail", "English", "português"]);
+    let (others, mut body) = (checks.remove("").unwrap(), CHECKS.to_owned());
     for (id, rows) in checks {
-        let [en, pt] = languages.map(|lang| doctor::subject(lang, &id));
+        let [en, pt] = languages.map(|lang| plantao_text::say!(lang, "health-subject-of", id));
         body += &format!("\n## {id}: {en} ({pt})\n{head}{rows}");
     }
-    assert_page("checks", "Checks of the doctor", "the texts of `plantao doctor`", &body);
+    body += &format!("\n## Findings without a check\n{head}{others}");
+    assert_page("checks", "Findings and checks", "the table of findings", &body);
 }
 
 const ALERTS: &str = "\

@@ -13,6 +13,7 @@ const ENDING: &[(&str, &str)] = &[
     ("node/raft/src/consensus/leadership/stalled_transfer.rs", "one handover of the lead, which is watched to its end"),
     ("node/raft/src/transport/peers.rs", "one attempt to connect, which has a time limit and ends with its channel"),
     ("node/services/src/door/gate.rs", "one visitor's connection, which ends with its seat"),
+    ("node/services/src/monitoring/cached.rs", "one refresh of a fact, which outlasts a reader who stops waiting"),
     ("node/services/src/monitoring/health/service.rs", "a caller's stream"),
     ("node/services/src/join/invitations.rs", "one call to an invited machine, which ends with its connection"),
     ("node/data/src/images/", "one upload, or one reader"),

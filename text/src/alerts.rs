@@ -30,37 +30,7 @@ macro_rules! alerts {
 }
 
 /// All of them, by name.
-pub static ALERTS: &[Alert] = alerts![
-    "PlantaoArchiveStalled",
-    "PlantaoCertificateExpires",
-    "PlantaoCertificateReloadFailed",
-    "PlantaoCertificateRenewalDue",
-    "PlantaoClaimFails",
-    "PlantaoDiskFilling",
-    "PlantaoDiskNearlyFull",
-    "PlantaoImageCopiesBad",
-    "PlantaoImageCopiesLate",
-    "PlantaoImageCopiesUnchecked",
-    "PlantaoImageCopiesWithoutSource",
-    "PlantaoJournalBacklog",
-    "PlantaoLeaderChanges",
-    "PlantaoLinkCut",
-    "PlantaoNoLeader",
-    "PlantaoNodeBehind",
-    "PlantaoNodeCutOff",
-    "PlantaoNodeDown",
-    "PlantaoOutboxMirrorFailing",
-    "PlantaoOutboxStalled",
-    "PlantaoPageDown",
-    "PlantaoPendingOpen",
-    "PlantaoRequestsFailing",
-    "PlantaoRequestsSlow",
-    "PlantaoRestarts",
-    "PlantaoSourceLate",
-    "PlantaoTaskFailed",
-    "PlantaoTimeAhead",
-    "PlantaoUnitSealed",
-];
+pub static ALERTS: &[Alert] = alerts!["PlantaoAttention", "PlantaoFault", "PlantaoNoLeader", "PlantaoUnreachable",];
 
 /// The alert of this name, in any case, with or without `Plantao` before it.
 pub fn find(name: &str) -> Option<&'static Alert> {

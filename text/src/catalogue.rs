@@ -23,7 +23,7 @@ macro_rules! files {
 
 files! {
     "words" "audit" "backup" "change" "claim" "cli" "client" "code" "computer" "deadline" "demo" "drill" "erasure" "event"
-    "gap" "gateway" "health" "help" "image" "import" "install" "intake" "keys" "lead" "link" "lock" "member" "outbox" "pki"
+    "finding" "gap" "gateway" "health" "help" "image" "import" "install" "intake" "keys" "lead" "link" "lock" "member" "outbox" "pki"
     "privacy" "process" "quorum" "raft" "relay" "request" "rule" "server" "service" "startup" "store" "system" "todo"
     "undo" "upgrade"
 }

@@ -8,7 +8,7 @@ pub const UNPROVED: &str = "unproved";
 /// What is missing, and what to do. A case of a later version is shown as it came.
 #[must_use]
 pub fn lack(lang: Lang, case: &str) -> (String, String) {
-    (say!(lang, "gateway-lack", key = case), say!(lang, "gateway-lack-fix", key = case))
+    (say!(lang, "finding-staff-lack", key = case), say!(lang, "finding-staff-lack.fix", key = case))
 }
 
 /// One line about all the units that lack the same. An empty case says that they are ready.

@@ -78,13 +78,14 @@ pub fn size(lang: Lang, bytes: u64) -> String {
     if lang == Lang::PtBr { text.replace('.', ",") } else { text }
 }
 
-/// A duration in the largest unit that leaves more than one.
+/// A duration in a unit that leaves more than one, rounded down.
 pub fn span(milliseconds: u64) -> String {
     let seconds = milliseconds.div_ceil(1_000);
     match seconds {
         0..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds / 60),
-        7_200..172_800 => format!("{} h", seconds / 3_600),
+        // Whole days would take up to a third off a time of two or three days.
+        7_200..345_600 => format!("{} h", seconds / 3_600),
         _ => format!("{} d", seconds / 86_400),
     }
 }

@@ -3,30 +3,27 @@
 //! ```text
 //! messages/en, messages/pt-BR      the catalogue: errors, tables, help and all other sentences of the programs
 //! catalogue, functions, codes      word a message of `plantao-message` from those files
-//! claims, warnings, doctor         the tables of the health checks, whose rows travel as a name and its values
-//! notices, runbook, protection, …  e-mails, runbooks and pages for staff, which are in Portuguese only
+//! claims                           the claims that a cluster makes about itself
+//! notices, runbook, tasks, …       e-mails, runbooks and pages for staff, which are in Portuguese only
 //! ```
 //! Nothing here asks a node, prints, or knows a command line. `docs/contributing.md` says how to add a message.
 
 pub mod alerts;
-pub mod cases;
 mod catalogue;
 pub mod claims;
 pub mod codes;
 pub mod deadlines;
-pub mod doctor;
 pub mod door;
 mod functions;
 pub mod hub;
 pub mod import;
-pub mod links;
 pub mod lock;
 pub mod notices;
 pub mod oversight;
 pub mod protection;
 pub mod runbook;
+pub mod tasks;
 pub mod todo;
-pub mod warnings;
 
 pub use functions::{decimal, show_times_in, size, span, time};
 #[doc(hidden)]

@@ -1,8 +1,21 @@
 //! E-mails for the clinic's owner: what happened, whether the clinic can work, what to do, whom to call.
 
-use crate::claims::Claim;
 use crate::protection::{Line, UNKNOWN, duration};
-use crate::{Lang, warnings};
+
+/// Answers to "can the clinic work?", for the kinds of findings whose answer is not a plain yes. `{name}` stands for the node.
+pub mod can_work {
+    pub const ONLY_READING: &str = "Só para consulta: anote em papel.";
+    pub const WITH_KEY: &str =
+        "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.";
+    pub const WITHOUT_DISK: &str =
+        "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.";
+    pub const ELSEWHERE: &str = "Sim, nas outras unidades.";
+    pub const WITHOUT_MAIL: &str = "Sim. Mas se só {name} continuar funcionando, ninguém é avisado.";
+    pub const WITHOUT_ADDRESS: &str = "Sim, nas outras unidades. Em {name}, só onde a página continua abrindo; senão, anote em papel. \
+                                       Nenhum dado se perdeu.";
+    pub const WITHOUT_SPARE: &str = "Sim, onde a página diz PODE TRABALHAR. Nenhum dado confirmado se perdeu, mas {name} não pode \
+                                     assumir se outro computador parar.";
+}
 
 /// Something that a person should act on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -14,24 +27,18 @@ pub struct Trouble {
 }
 
 impl Trouble {
-    /// A node does not answer the leader. `spare` is the number of voters that may still fail.
+    /// A node does not answer the leader. `has_spare` says whether another voter may still fail.
     #[must_use]
-    pub fn silent_unit(name: &str, spare: usize) -> Self {
-        let can_work = format!(
-            "Sim, nas outras unidades. Se só a internet caiu, {name} continua em modo provisório, e a página de lá avisa. Se a \
-             página não salva, use outra unidade ou anote em papel."
-        );
-        Self::silent(name, &can_work, spare)
-    }
-
-    /// As [`Self::silent_unit`], for the off-site node.
-    #[must_use]
-    pub fn silent_off_site(name: &str, spare: usize) -> Self {
-        Self::silent(name, "Sim, mas os dados novos estão sem cópia externa.", spare)
-    }
-
-    fn silent(name: &str, can_work: &str, spare: usize) -> Self {
-        let risk = if spare == 0 { " Se mais um computador parar, nada é confirmado." } else { "" };
+    pub fn silent(name: &str, is_unit: bool, has_spare: bool) -> Self {
+        let can_work = if is_unit {
+            &format!(
+                "Sim, nas outras unidades. Se só a internet caiu, {name} continua em modo provisório, e a página de lá avisa. Se a \
+                 página não salva, use outra unidade ou anote em papel."
+            )
+        } else {
+            "Sim, mas os dados novos estão sem cópia externa."
+        };
+        let risk = if has_spare { "" } else { " Se mais um computador parar, nada é confirmado." };
         Self {
             title: format!("{name} não responde"),
             can_work: format!("{can_work} Nenhum dado confirmado se perdeu.{risk}"),
@@ -44,12 +51,14 @@ impl Trouble {
 
     /// Two running nodes have lost their link. `stranded` is the one that gets no changes, and `hubs` now connect the others.
     #[must_use]
-    pub fn cut_link([one, other]: [&str; 2], stranded: Option<&str>, hubs: &[String]) -> Self {
+    pub fn cut_link([one, other]: [&str; 2], stranded: Option<&str>, hubs: &str) -> Self {
         let works = match stranded {
             Some(name) => format!("Sim. Em {name}, o trabalho fica provisório até a conexão voltar."),
             None => "Sim, em todas as unidades.".to_owned(),
         };
-        let risks = hubs.iter().map(|hub| format!(" Se {hub} também parar, unidades passam ao modo provisório."));
+        let risks = hubs
+            .split_terminator(", ")
+            .map(|hub| format!(" Se {hub} também parar, unidades passam ao modo provisório."));
         Self {
             title: format!("a conexão entre {one} e {other} caiu"),
             can_work: format!("{works} Nenhum dado se perdeu.{}", String::from_iter(risks)),
@@ -74,9 +83,10 @@ impl Trouble {
         }
     }
 
-    /// The sender reaches no majority, and cannot know whether the others do.
+    /// The sender reaches no majority, and cannot know whether the others do. `failures` say why nodes cannot run.
     #[must_use]
-    pub fn no_majority(sender: &str, silent: &[String]) -> Self {
+    pub fn no_majority(sender: &str, silent: &[String], failures: &[String]) -> Self {
+        let failures = String::from_iter(failures.iter().map(|failure| format!("{failure}.\n")));
         Self {
             title: if silent.is_empty() {
                 "a rede está sem líder".into()
@@ -87,8 +97,9 @@ impl Trouble {
                 "Sim, em modo provisório, onde a página diz PODE TRABALHAR. Onde ela não salva, anote em papel. Se a falha é só na \
                  conexão de {sender}, as outras unidades trabalham normalmente."
             ),
-            what_to_do: "Ligue para as unidades e confira a energia e a internet. A TI começa por: plantao status"
-                .to_owned(),
+            what_to_do: format!(
+                "{failures}Ligue para as unidades e confira a energia e a internet. A TI começa por: plantao status"
+            ),
         }
     }
 
@@ -157,7 +168,7 @@ impl Trouble {
             ),
             what_to_do: format!(
                 "Peça à TI para conferir a exportação de {name} e o agendamento da importação (PLT-2347):\n\
-                 plantao explain PlantaoSourceLate"
+                 plantao import list"
             ),
         }
     }
@@ -194,44 +205,12 @@ impl Trouble {
         }
     }
 
-    /// A warning of `plantao status`, in the node's English.
+    /// A finding in its own sentences. `place` is the node that they call "this node", and `code` may be 0.
     #[must_use]
-    pub fn warning(node: Option<&str>, code: u32, message: &str, help: &str) -> Self {
-        Self::worded(node, code, &warnings::lines(Lang::PtBr, code, ("", &[]), [message, help]))
-    }
-
-    /// A claim about the node `name` has stopped holding, for this cause and with this remedy.
-    #[must_use]
-    pub fn claim(claim: Claim, name: &str, (what, remedy): &(String, String)) -> Self {
-        let can_work = match claim {
-            Claim::Mail => format!("Sim. Mas se só {name} continuar funcionando, ninguém é avisado."),
-            Claim::Reached => format!(
-                "Sim, nas outras unidades. Em {name}, só onde a página continua abrindo; senão, anote em papel. Nenhum dado se perdeu."
-            ),
-            _ => format!(
-                "Sim, onde a página diz PODE TRABALHAR. Nenhum dado confirmado se perdeu, mas {name} não pode assumir \
-                 se outro computador parar."
-            ),
-        };
-        Self { title: format!("{name}: {what}"), can_work, what_to_do: format!("Encaminhe à TI: {remedy}") }
-    }
-
-    /// A warning of `plantao status`, in Portuguese.
-    #[must_use]
-    pub fn worded(node: Option<&str>, code: u32, (what, remedy): &(String, String)) -> Self {
-        let place = node.map(|node| format!("{node}: ")).unwrap_or_default();
-        Self {
-            title: format!("{place}{what} (PLT-{code})"),
-            can_work: match code {
-                _ if code == warnings::DISKS_STOP_WRITES.code => "Só para consulta: anote em papel.",
-                _ if [warnings::SEALED.code, warnings::MISSED_ROTATION.code].contains(&code) => "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.",
-                _ if code == warnings::DISK_HANGS.code => "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.",
-                _ if code == warnings::LEASE_LAPSED.code => "Sim, nas outras unidades.",
-                _ => "Sim.",
-            }
-            .to_owned(),
-            what_to_do: format!("Encaminhe à TI: {remedy}"),
-        }
+    pub fn of_finding(place: Option<&str>, code: u32, [what, can_work, remedy]: [String; 3]) -> Self {
+        let place = place.map(|node| format!("{node}: ")).unwrap_or_default();
+        let code = if code == 0 { String::new() } else { format!(" (PLT-{code})") };
+        Self { title: format!("{place}{what}{code}"), can_work, what_to_do: format!("Encaminhe à TI: {remedy}") }
     }
 
     /// The body of the first message.

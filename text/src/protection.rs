@@ -1,10 +1,9 @@
 //! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
 
 use crate::functions::count;
-use crate::links::Hub;
 
 const DAY_MS: i64 = 86_400_000;
-/// Drills and backup disks are due monthly.
+/// Drills are due monthly.
 const OVERDUE_MS: i64 = 35 * DAY_MS;
 /// In a month. It is the goal for one whole restore.
 const STOPPED_MS_MAX: i64 = 15 * 60_000;
@@ -18,8 +17,6 @@ const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o
 pub struct Facts {
     /// `None`: the proof did not finish.
     pub copies: Option<Copies>,
-    /// The nodes through which alone some units reach the others.
-    pub hubs: Vec<Hub>,
     /// How far back the archive reaches without a gap; `None` if it does not run.
     pub archived_ms: Option<i64>,
     /// The age of the youngest offline copy. One that can be restored comes before one that may not.
@@ -29,8 +26,8 @@ pub struct Facts {
     pub has_plugged_disk: bool,
     /// A copy lies on a computer's own disk or on a file server.
     pub has_folder: bool,
-    /// Every copy that needs attention, by its place. A good copy hides none of them.
-    pub backup_faults: Vec<(String, BackupFault)>,
+    /// The youngest offline copy should have been updated.
+    pub is_offline_overdue: bool,
     pub drill: Option<Drill>,
     pub stoppages_ms: Vec<i64>,
     /// A restore during or after the period has forgotten the stoppages since its backup.
@@ -50,18 +47,8 @@ pub struct Computer {
     pub name: String,
     /// The age of its newest protected backup.
     pub protected_ms_ago: Option<i64>,
-    pub fault: Option<ComputerFault>,
-}
-
-/// Why a computer's backups need attention. Each cause explains those below it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ComputerFault {
-    NeedsRepair,
-    Expired,
-    Failed,
-    Late,
-    /// It explains a late backup too.
-    OldScript,
+    /// The sentence of the finding that speaks against its backups.
+    pub fault: Option<String>,
 }
 
 impl Computer {
@@ -71,13 +58,7 @@ impl Computer {
     }
 
     fn sentence(&self) -> String {
-        let fault = self.fault.map_or("", |fault| match fault {
-            ComputerFault::NeedsRepair => " (precisa de reparo)",
-            ComputerFault::Expired => " (conta vencida)",
-            ComputerFault::Failed => " (o último backup falhou)",
-            ComputerFault::OldScript => " (falta o script novo)",
-            ComputerFault::Late => " (atrasado)",
-        });
+        let fault = self.fault.as_ref().map(|fault| format!(" ({fault})")).unwrap_or_default();
         match self.protected_ms_ago {
             Some(ago) => format!("{}{fault}: último backup protegido há {}.", self.name, duration(ago)),
             None => format!("{}{fault}: nenhum backup protegido.", self.name),
@@ -109,13 +90,6 @@ impl LeftOut {
         let parts = counts.into_iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
         format!("Na última importação de {}, {}.", self.source, Vec::from_iter(parts).join("; "))
     }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub enum BackupFault {
-    Failed,
-    Overdue { ms: i64 },
-    PluggedIn { ms: i64 },
 }
 
 #[derive(Clone, Debug)]
@@ -217,18 +191,6 @@ pub fn left_to_do(open: usize, items: Vec<String>) -> Line {
     }
 }
 
-fn depends_on(Hub { name, strands }: &Hub) -> Line {
-    let detail = match strands {
-        Some(names) => format!("Se {name} parar, modo provisório em: {}.", names.join(", ")),
-        None => {
-            format!("As unidades só se alcançam por meio de {name}. Se {name} parar, elas passam ao modo provisório.")
-        }
-    };
-    let advice = "Peça à TI um segundo caminho: uma porta encaminhada em uma unidade, IPv6 ou um segundo computador \
-                  com endereço público. Os detalhes aparecem em: plantao doctor";
-    line("Conexão entre as unidades", format!("Depende de {name}"), detail, Some(advice))
-}
-
 impl Facts {
     #[must_use]
     pub fn lines(&self) -> Vec<Line> {
@@ -285,8 +247,7 @@ impl Facts {
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
             ),
         ];
-        let lines = lines.into_iter().chain(self.faulty_backups()).chain(self.hubs.iter().map(depends_on));
-        let lines = lines.chain(self.other_computers()).chain(self.regular_imports());
+        let lines = lines.into_iter().chain(self.other_computers()).chain(self.regular_imports());
         lines.chain(self.people.into_iter().flat_map(People::lines)).collect()
     }
 
@@ -354,8 +315,10 @@ impl Facts {
         };
         let folder = if self.has_folder { " Uma pasta em um computador não protege contra ransomware." } else { "" };
         let advice = match self.attached_ms_ago {
-            Some(..=OVERDUE_MS) if self.tried_ms_ago.is_some() => None,
-            Some(..=OVERDUE_MS) => Some("Falta restaurar esse backup em teste. A TI vê como em: plantao todo"),
+            Some(_) if !self.is_offline_overdue && self.tried_ms_ago.is_some() => None,
+            Some(_) if !self.is_offline_overdue => {
+                Some("Falta restaurar esse backup em teste. A TI vê como em: plantao todo")
+            }
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
             Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao backup status"),
             None => Some("Peça à TI para fazer um backup: plantao backup attach /media/backup"),
@@ -370,18 +333,6 @@ impl Facts {
             format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
             advice,
         )
-    }
-
-    fn faulty_backups(&self) -> Option<Line> {
-        let faults = self.backup_faults.iter().map(|(place, fault)| match fault {
-            BackupFault::Failed => format!("{place}: o último backup falhou."),
-            BackupFault::Overdue { ms } => format!("{place}: sem atualizar há {}.", duration(*ms)),
-            BackupFault::PluggedIn { ms } => format!("{place}: conectado há {}.", duration(*ms)),
-        });
-        let faults: Vec<String> = faults.collect();
-        let (answer, advice) =
-            (count(faults.len() as u64, "cópia", "cópias"), "Peça à TI para ver a causa: plantao backup status");
-        (!faults.is_empty()).then(|| line("Backups com problema", answer, faults.join(" "), Some(advice)))
     }
 
     fn copies(&self) -> Line {
@@ -432,15 +383,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fresh_disk_does_not_hide_a_dead_bucket() {
-        let backup_faults = vec![("s3://clinica".to_owned(), BackupFault::Overdue { ms: 3 * DAY_MS })];
-        let lines = Facts { attached_ms_ago: Some(1_000), backup_faults, ..Facts::default() }.lines();
-        assert!(
-            lines.iter().any(|line| line.advice.is_some() && line.detail == "s3://clinica: sem atualizar há 3 dias.")
-        );
-    }
-
-    #[test]
     fn a_punctual_source_does_not_hide_a_late_one() {
         let source = |name: &str, days, is_late| Source { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
         let line = |sources| Facts { sources, ..Facts::default() }.regular_imports();
@@ -456,8 +398,8 @@ mod tests {
         crate::notices::report("maio", &lines)
     }
 
-    fn computer(name: &str, protected_ms_ago: Option<i64>, fault: Option<ComputerFault>) -> Computer {
-        Computer { name: name.to_owned(), protected_ms_ago, fault }
+    fn computer(name: &str, protected_ms_ago: Option<i64>, fault: Option<&str>) -> Computer {
+        Computer { name: name.to_owned(), protected_ms_ago, fault: fault.map(str::to_owned) }
     }
 
     #[test]
@@ -474,12 +416,8 @@ mod tests {
 
     #[test]
     fn a_protected_computer_does_not_hide_one_that_needs_attention() {
-        use ComputerFault::{Expired, Failed, Late, NeedsRepair};
         for (protected_ms_ago, fault, sentence) in [
-            (Some(3 * DAY_MS), Some(Late), "raio-x (atrasado): último backup protegido há 3 dias."),
-            (Some(1_000), Some(Failed), "raio-x (o último backup falhou): último backup protegido há 1 s."),
-            (Some(1_000), Some(Expired), "raio-x (conta vencida): último backup protegido há 1 s."),
-            (None, Some(NeedsRepair), "raio-x (precisa de reparo): nenhum backup protegido."),
+            (Some(3 * DAY_MS), Some("atrasado"), "raio-x (atrasado): último backup protegido há 3 dias."),
             (None, None, "raio-x: nenhum backup protegido."),
         ] {
             let computers = vec![computer("caixa", Some(DAY_MS), None), computer("raio-x", protected_ms_ago, fault)];

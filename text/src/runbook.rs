@@ -296,7 +296,7 @@ fn planned(network: &Network) -> Page {
          ```console\n\
          $ plantao status --check\n\
          ```\n\
-         Se aparecer \"Situação: BOA\", pode. Se não, resolva antes o que a tela mostra.\n\n\
+         Se a situação for BOA ou SEM RESERVA, pode. Se não, resolva antes o que a tela mostra.\n\n\
          ## O que fazer\n\
          ```console\n\
          $ plantao switchover --expect-leader {from} --to {to} --reason manutencao\n\

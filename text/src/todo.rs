@@ -12,9 +12,3 @@ pub const ROUTER_USERS: &str = "router-users";
 pub fn renewal_id(computer: &str) -> String {
     format!("renewed-{computer:.56}")
 }
-
-/// The id of a finding of `plantao doctor`.
-#[must_use]
-pub fn check_id(check: &str, case: &str) -> String {
-    format!("{}-{case}", check.to_lowercase())
-}

@@ -76,6 +76,9 @@ fn find_uses(tokens: TokenStream, uses: &mut Vec<(String, Vec<String>)>) {
                 if is_macro || matches!(&tokens[..at], [.., TokenTree::Ident(name)] if name == "Phrase") {
                     uses.extend(id_and_names(&Vec::from_iter(group.stream())));
                 }
+                if word(at, 2) == "kinds" && word(at, 1) == "!" {
+                    uses.extend(kinds_of_findings(&Vec::from_iter(group.stream())));
+                }
                 find_uses(group.stream(), uses);
             }
             // The help of commands and options, and lines of their examples.
@@ -90,6 +93,19 @@ fn find_uses(tokens: TokenStream, uses: &mut Vec<(String, Vec<String>)>) {
     }
 }
 
+/// Each row begins with `NAME(values):`.
+fn kinds_of_findings(rows: &[TokenTree]) -> Vec<(String, Vec<String>)> {
+    let rows = rows.split(|token| matches!(token, TokenTree::Punct(mark) if mark.as_char() == ';'));
+    let kind = |row: &[TokenTree]| match row {
+        [TokenTree::Ident(name), TokenTree::Group(values), ..] => {
+            let values = values.stream().into_iter().map(|token| token.to_string()).filter(|token| token != ",");
+            Some((format!("finding-{}", name.to_string().to_lowercase().replace('_', "-")), values.collect()))
+        }
+        _ => None,
+    };
+    rows.filter_map(kind).collect()
+}
+
 fn id_and_names(arguments: &[TokenTree]) -> Option<(String, Vec<String>)> {
     let arguments = arguments.split(|token| matches!(token, TokenTree::Punct(mark) if mark.as_char() == ','));
     let mut first_tokens = arguments.filter_map(|argument| Some(argument.first()?.to_string()));
@@ -101,7 +117,7 @@ fn uses() -> Vec<(String, Vec<String>)> {
     let mut uses = Vec::new();
     for (path, text) in texts() {
         let is_ours = path.ends_with(".rs") && path != "text/message/src/lib.rs" && path != "text/tests/catalogue.rs";
-        if is_ours && ["text!(", "say!(", "Phrase(", "help-"].iter().any(|it| text.contains(it)) {
+        if is_ours && ["text!(", "say!(", "Phrase(", "help-", "kinds! {"].iter().any(|it| text.contains(it)) {
             find_uses(text.parse().unwrap(), &mut uses);
         }
     }
@@ -121,6 +137,7 @@ fn each_message_of_the_code_gets_its_values_and_no_other_message_exists() {
     let (uses, mut found) = (uses(), Vec::new());
     let of_codes = code::ALL.iter().flat_map(|(_, id)| OF_ANY_CODE.map(|suffix| format!("{id}{suffix}")));
     let mut used = BTreeSet::from_iter(uses.iter().map(|(id, _)| id.clone()).chain(of_codes));
+    used.extend(uses.iter().filter(|(id, _)| id.starts_with("finding-")).map(|(id, _)| format!("{id}.fix")));
     for (lang, folder) in LANGUAGES {
         let messages = messages(folder);
         used.extend(messages.values().flatten().cloned());

@@ -138,6 +138,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     if options.check {
         return upkeep::check_start(&options);
     }
+    plantao_client::process::watchdog::start();
     recent_log::recall(&options.dir);
     let options = Arc::new(options);
     let lock = lock::Lock::new(Arc::clone(&options));

@@ -14,7 +14,7 @@ pub(crate) mod samples;
 
 use crate::access;
 use crate::cause::try_port;
-use crate::cmd::status::{Asked, Pair, Status, alarm_line};
+use crate::cmd::status::{Asked, Pair, Status};
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -27,9 +27,8 @@ use plantao_client::config::{Context, KnownNode};
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{AdminNode, Cluster};
 use plantao_message::{Phrase, Text, text};
-use plantao_proto::admin::v1::{Check, CheckVerdict};
-use plantao_text::doctor as text;
-use plantao_text::{Lang, say, todo};
+use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, warning::Scope};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -60,8 +59,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         return Err(Failure::Connect { why: why.unwrap_or_default() });
     }
     let risks = Vec::from_iter(gathered.nodes.iter().flat_map(|node| &node.status).flat_map(|own| &own.accepted_risks));
-    let is_accepted =
-        |it: &Finding| it.verdict == CheckVerdict::Attention && risks.contains(&&todo::check_id(&it.id, &it.case));
+    let is_accepted = |it: &Finding| it.verdict == CheckVerdict::Attention && risks.contains(&&it.todo_id);
     let (accepted, findings): (Vec<_>, Vec<_>) =
         findings(&gathered).into_iter().partition(|it| !args.all && is_accepted(it));
     let mut report = report(&gathered, &findings, args.all, session.out.lang);
@@ -73,7 +71,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         )
     }));
     session.out.report(&report)?;
-    let has_alarm = status(&gathered).is_some_and(|status| status.alarms().next().is_some());
+    let has_alarm = status(&gathered).is_some_and(|status| status.has_alarm() || !status.faults.is_empty());
     Ok(if has_alarm { Exit::Degraded } else { exit(&findings) })
 }
 
@@ -152,37 +150,33 @@ struct Finding {
     /// The node or address that the finding concerns. Empty for the cluster or for this computer.
     about: String,
     values: Vec<String>,
-    /// The node's observation and advice, in English. `None` for the CLI's own findings, whose text is built when printed.
-    seen: Option<(String, String)>,
+    seen: Text,
+    help: Text,
+    /// Its id in `plantao todo`, under which an operator accepts a risk. Empty for the CLI's own findings.
+    todo_id: String,
+    /// It follows from a supported layout.
+    is_limit: bool,
 }
 
 impl Finding {
     fn of_node(node: &str, check: &Check) -> Self {
+        let finding = check.finding.as_ref();
         Self {
             id: check.id.clone(),
             case: check.case.clone(),
             verdict: check.verdict(),
-            about: node.to_owned(),
+            about: finding.map_or(node, |finding| &finding.subject).to_owned(),
             values: check.values.clone(),
-            seen: Some((check.seen.clone(), check.help.clone())),
+            seen: finding.map_or_else(|| Text::Literal(check.seen.clone()), |finding| finding.problem()),
+            help: finding.map_or_else(|| Text::Literal(check.help.clone()), |finding| finding.fix()),
+            todo_id: finding.map(|finding| finding.id.clone()).unwrap_or_default(),
+            is_limit: finding.is_some_and(|finding| finding.urgency() == Urgency::Limit),
         }
     }
 
     /// Returns the observation and the advice.
     fn told(&self, lang: Lang) -> (String, String) {
-        let own = || {
-            let (seen, help) = text::of_tool(&self.id, &self.case)?.told(lang, &self.values);
-            Some((seen, help.to_owned()))
-        };
-        match (&self.seen, lang) {
-            (Some(told), Lang::En) => told.clone(),
-            (Some(told), Lang::PtBr) => text::of_node(&self.id, &self.case, &self.values)
-                .map_or_else(|| told.clone(), |(seen, help)| (seen, help.to_owned())),
-            (None, _) => own().unwrap_or_else(|| {
-                let (seen, help) = plantao_text::door::lack(lang, &self.case);
-                (seen.to_owned(), help.to_owned())
-            }),
-        }
+        (lang.say(&self.seen), lang.say(&self.help))
     }
 
     fn fine(&self) -> bool {
@@ -191,12 +185,19 @@ impl Finding {
 }
 
 fn findings(gathered: &Gathered) -> Vec<Finding> {
-    let of_nodes = gathered
-        .nodes
-        .iter()
-        .filter_map(|node| node.answer.as_ref().ok())
-        .flat_map(|answer| answer.checks.iter().map(|check| Finding::of_node(&answer.node_name, check)));
-    let mut all: Vec<Finding> = of_nodes.chain(own::findings(gathered)).collect();
+    let source = status(gathered).map(|status| status.source_id());
+    let mut all = own::findings(gathered);
+    for answer in gathered.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
+        for check in &answer.checks {
+            let new = Finding::of_node(&answer.node_name, check);
+            let counts = match check.finding.as_ref().map(|finding| finding.scope()).unwrap_or_default() {
+                Scope::Unspecified => true,
+                Scope::Anyone => all.iter().all(|known| known.todo_id != new.todo_id),
+                Scope::Leader => source.is_none_or(|source| source == answer.node_id),
+            };
+            all.extend(counts.then_some(new));
+        }
+    }
     // Sorts by severity, the worst first, then by check, then by node.
     all.sort_by(|one, other| {
         let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.about.clone());
@@ -251,7 +252,8 @@ fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> R
     report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
-        report.table.footer.extend(status.alarms().map(|claim| lang.say(alarm_line(claim))));
+        let unshown = status.faults.iter().filter(|fault| findings.iter().all(|shown| shown.todo_id != fault.id));
+        report.table.footer.extend(unshown.map(|fault| lang.say(status.line(fault))));
     }
     if let Some(door) = own::door(gathered).filter(|door| !door.open) {
         report.table.footer.extend(super::door::staff_lines(door, lang));
@@ -288,15 +290,16 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
             "id": finding.id,
             "case": finding.case,
             "verdict": verdict_key(finding.verdict),
+            "limit": finding.is_limit,
             "about": (!finding.about.is_empty()).then_some(&finding.about),
             "seen": seen,
             "help": (!help.is_empty()).then_some(help),
             "values": finding.values,
         })
     });
-    let shown = findings.iter().filter(|finding| all || !finding.fine());
-    let rows = shown.clone().map(|finding| {
+    let rows = findings.iter().filter(|finding| all || !finding.fine() || finding.is_limit).map(|finding| {
         let (mark, word, tone) = match finding.verdict {
+            _ if finding.is_limit => ('–', Phrase("health-limit"), Tone::Plain),
             CheckVerdict::Ok => ('●', Phrase("health-works"), Tone::Good),
             CheckVerdict::Attention => ('▲', Phrase("health-look"), Tone::Warn),
             CheckVerdict::Bad => ('■', Phrase("health-bad"), Tone::Bad),
@@ -304,7 +307,7 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
         };
         vec![
             Cell { text: format!("{mark} {}", finding.id), tone },
-            text::subject(lang, &finding.id).into(),
+            say!(lang, "health-subject-of", id = finding.id).into(),
             if finding.about.is_empty() { "–".into() } else { finding.about.as_str().into() },
             lang.word(word).into(),
             finding.told(lang).0.into(),

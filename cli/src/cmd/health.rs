@@ -64,15 +64,7 @@ impl Probe {
     pub(crate) fn error(&self, lang: Lang) -> String {
         match &self.answer {
             Ok(answer) => {
-                let told = answer.faults.iter().map(|fault| {
-                    let (what, _) = plantao_text::warnings::lines(
-                        lang,
-                        fault.code,
-                        (&fault.case, &fault.values),
-                        [&fault.message, &fault.help],
-                    );
-                    format!("{what} (PLT-{:04})", fault.code)
-                });
+                let told = answer.faults.iter().map(|fault| lang.say(super::status::with_code(fault)));
                 told.collect::<Vec<_>>().join("; ")
             }
             Err(why) => why.clone(),

@@ -2,12 +2,13 @@
 //!
 //! ```text
 //! leader's answer ──► members, what each has, when it last answered
-//! each own answer ──► role, applied, seal, certificate, warnings (a silent node: only what the leader knows)
+//! each own answer ──► role, applied, seal, certificate, faults (a silent node: only what the leader knows)
 //! all answers ──────► links between nodes: what a node says of its own calls before what others say of them
 //! ```
 
 mod ask;
 mod claims;
+mod faults;
 mod lag;
 mod pairs;
 #[cfg(test)]
@@ -17,7 +18,7 @@ mod show;
 mod working;
 
 pub(crate) use ask::{Asked, ask};
-pub(crate) use claims::alarm_line;
+pub(crate) use faults::with_code;
 pub(crate) use pairs::Pair;
 pub(crate) use show::View;
 pub(crate) use working::unserved;
@@ -35,28 +36,20 @@ use plantao_client::config::Ports;
 use plantao_message::{Text, text};
 use plantao_proto::admin::v1::{
     Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, MemberChange, NodeCopies, NodeRole, Standing,
+    Warning,
 };
 use plantao_proto::public::v1::Claim;
-use plantao_text::warnings::{
-    self as table, HUB_LOST, LINK_CUT, MEMBER_BEHIND, MEMBER_SILENT, MISSED_ROTATION, NO_LEADER,
-};
-use plantao_text::{Lang, say};
-use std::collections::{BTreeMap, BTreeSet};
+use plantao_text::say;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A node counts as lost if the leader has not heard from it for this long: four maximum election timeouts of the slow timers.
 const SILENT_MS: u64 = 5_000;
 /// An election that takes longer than this is stuck.
 const ELECTION_MS_MAX: u64 = 15_000;
-/// Entries that a healthy follower may lack at any moment.
-const BEHIND_ENTRIES: u64 = 200;
 /// The default refresh interval of `-W`.
 const WATCH_SECONDS: u64 = 2;
 const DAY_MS: i64 = 86_400_000;
-/// A node whose data is this much older than the leader's gets a warning, even if it lacks only a few entries.
-const LAG_WARNING_MS: u64 = 30_000;
-/// A clock that is certainly off by more than this gets an early warning. The cluster tolerates five seconds by default.
-const CLOCK_MS: u64 = 1_000;
 
 /// How often.
 #[derive(Debug, Args)]
@@ -132,6 +125,8 @@ pub(crate) struct Status {
     last_log_index: u64,
     nodes: Vec<Node>,
     claims: Vec<Claim>,
+    /// The faults that the nodes report, each once and the most urgent first.
+    pub(crate) faults: Vec<Warning>,
     /// Keyed by the node ids of both ends.
     links: BTreeMap<(u64, u64), Link>,
     /// The reported state of the images, and of the copies on each node.
@@ -260,6 +255,7 @@ impl Status {
             alive: nodes.iter().filter(is_voter).filter(|node| node.alive).count(),
             nodes,
             claims: claims::merge(source, &answers),
+            faults: faults::merge(source, &answers),
             links: links(&answers),
             images: source.images.clone(),
             lead: source.lead.clone().unwrap_or_default(),
@@ -273,6 +269,11 @@ impl Status {
             },
             stale: false,
         })
+    }
+
+    /// Returns the node whose view of the cluster counts.
+    pub(crate) const fn source_id(&self) -> u64 {
+        self.source.id
     }
 
     fn is_electing(&self) -> bool {
@@ -427,128 +428,6 @@ impl Status {
         best.map(|(node, _)| node.name())
     }
 
-    /// Returns the warnings, the worst first. `moment` formats an instant.
-    fn warnings(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
-        let (mut warnings, mut shared) = (Vec::new(), BTreeSet::new());
-        if self.is_electing() {
-            warnings.push(text!("cli-electing"));
-        } else if self.leader.is_none() {
-            let to = self.candidate().map(|to| text!("lead-no-leader-in-pause", to));
-            warnings.push(to.unwrap_or(text!("cli-no-leader")));
-        }
-        warnings.extend(self.cut_links(moment));
-        for node in &self.nodes {
-            let name = node.name();
-            let mut answers = self.nodes.iter().filter_map(|one| one.own.as_ref());
-            match (node.alive, node.silence.clone()) {
-                // A temporary relay replaces this node, and the warning about that relay has the remedy.
-                _ if self.leader.is_some() && answers.any(|answer| has_stand_in(answer, &node.member)) => {}
-                (false, why) => warnings.push(text!("cli-node-silent", node = name, why = why.unwrap_or_default())),
-                (true, Some(why)) => warnings.push(text!("cli-node-unreached", node = name, why)),
-                (true, None) => {}
-            }
-            if let Some(entries) = node.lag.filter(|lag| *lag > BEHIND_ENTRIES) {
-                warnings.push(text!("cli-node-behind", node = name, entries));
-            } else if let Some(ms) = node.member.behind_ms.filter(|ms| node.alive && *ms >= LAG_WARNING_MS) {
-                warnings.push(text!("health-exposed", node = name, seconds = ms / 1_000));
-            }
-            if let Some(offset_ms) = node.member.clock_offset_ms
-                && offset_ms.unsigned_abs().saturating_sub(node.member.clock_uncertainty_ms.unwrap_or(0)) > CLOCK_MS
-            {
-                let ms = offset_ms.unsigned_abs();
-                let span = if ms < 10_000 { format!("{ms} ms") } else { plantao_text::span(ms) };
-                warnings.push(text!(
-                    "health-clock-off",
-                    node = name,
-                    offset_ms = format!("{offset_ms:+}"),
-                    span,
-                    is_behind = offset_ms < 0
-                ));
-            }
-            let Some(own) = &node.own else { continue };
-            // The off-site node has no root key, and is never meant to have one.
-            if node.member.keyed
-                && !own.unsealed
-                && own.warnings.iter().all(|warning| warning.code != MISSED_ROTATION.code)
-            {
-                warnings.push(text!("cli-node-sealed", node = name));
-            }
-            for warning in own.warnings.iter().filter(|warning| match warning.code {
-                code if code == LINK_CUT.code => false,
-                // Without a leader, the last line already reports the lost relay in the user's language.
-                code if code == HUB_LOST.code => self.leader.is_some(),
-                // The first line reports a missing leader for all nodes, and a node may have answered just before the election
-                // ended.
-                code if code == NO_LEADER.code => self.is_stranded(node),
-                // A new leader may not yet have heard from nodes that have already answered this command.
-                code if code == MEMBER_SILENT.code => self.nodes.iter().any(|one| {
-                    one.own.as_ref().is_none_or(|own| own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS)
-                        || one.member.last_contact_ms > Some(SILENT_MS)
-                }),
-                code if code == MEMBER_BEHIND.code => self.nodes.iter().any(|one| one.lag > Some(BEHIND_ENTRIES)),
-                _ => true,
-            }) {
-                let lines = |lang| {
-                    table::lines(
-                        lang,
-                        warning.code,
-                        (&warning.case, &warning.values),
-                        [&warning.message, &warning.help],
-                    )
-                };
-                // Every node reports these warnings, because they concern another server.
-                let is_shared = [
-                    table::TWIN_REFUSED.code,
-                    table::OLD_COPY_REFUSED.code,
-                    table::DATA_DIFFER.code,
-                    table::DISK_LOW.code,
-                    table::DISK_HANGS.code,
-                    HUB_LOST.code,
-                ]
-                .contains(&warning.code)
-                    && table::Kind::named(&warning.case).is_some_and(table::Kind::is_of_network);
-                if shared.insert(lines(Lang::En).0) || !is_shared {
-                    warnings.push(warning_line(&name, &format!(" (PLT-{:04})", warning.code), lines));
-                }
-            }
-        }
-        warnings.extend(self.unexplained_alarms());
-        for (address, why) in &self.strangers {
-            warnings.push(text!("cli-node-silent", node = address, why));
-        }
-        warnings
-    }
-
-    /// Returns one warning for each pair of nodes with a cut link between them.
-    fn cut_links(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
-        let is_cut = |from: u64, to: u64| self.links.get(&(from, to)).is_some_and(|link| link.cut);
-        let name = |id: u64| {
-            let name = self.name(id);
-            let leads = self.leader.as_ref().is_some_and(|leader| leader.id == id);
-            if leads { text!("cli-leading-node", name) } else { Text::Literal(name) }
-        };
-        let cut = self.links.values().filter(|link| link.cut);
-        let once =
-            cut.filter(|link| link.from_node_id < link.to_node_id || !is_cut(link.to_node_id, link.from_node_id));
-        once.map(|link| {
-            let (mut from, mut to) = (link.from_node_id, link.to_node_id);
-            // Calling the address of a node behind NAT would test nothing.
-            if is_cut(to, from) && !self.is_called(to) && self.is_called(from) {
-                (from, to) = (to, from);
-            }
-            let arrow = if is_cut(to, from) { '⇄' } else { '→' };
-            let command = listener_test(self.node(to).map_or("", |node| &node.member.peer_address));
-            text!(
-                "cli-link-cut",
-                pair = format_args!("{} {arrow} {}", name(from), name(to)),
-                since = moment(link.since_ms),
-                from = self.name(from),
-                command
-            )
-        })
-        .collect()
-    }
-
     fn node(&self, id: u64) -> Option<&Node> {
         self.nodes.iter().find(|node| node.member.node_id == id)
     }
@@ -557,10 +436,7 @@ impl Status {
     fn exit(&self) -> Exit {
         if self.leader.is_none() || self.spare().is_none() {
             Exit::NoLeader
-        } else if self.warnings(&|_| String::new()).is_empty()
-            && self.alarms().next().is_none()
-            && self.lead.pause.is_none()
-        {
+        } else if self.warnings().is_empty() && !self.has_alarm() {
             Exit::Done
         } else {
             Exit::Degraded
@@ -621,22 +497,5 @@ impl Node {
     fn certificate_days(&self, now_ms: i64) -> Option<i64> {
         let not_after_ms = self.own.as_ref()?.certificate_not_after_ms;
         (not_after_ms != 0).then(|| not_after_ms.saturating_sub(now_ms).div_euclid(DAY_MS))
-    }
-}
-
-/// Formats a warning or a claim with its remedy. `code` follows the sentence.
-fn warning_line(node: &str, code: &str, lines: impl Fn(Lang) -> (String, String)) -> Text {
-    plantao_text::cases::in_both_languages(|lang| {
-        let (what, remedy) = lines(lang);
-        format!("▲ {node}: {what}{code} → {remedy}")
-    })
-}
-
-/// Returns a command that tests a listener from another computer. Somebody will paste it, so it accepts only a plain address.
-fn listener_test(address: &str) -> String {
-    let plain = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':'));
-    match address.rsplit_once(':').map(|(host, port)| (host.trim_matches(['[', ']']), port)) {
-        Some((host, port)) if plain(host) && plain(port) => format!("nc -vz {host} {port}"),
-        _ => "plantao status -o wide".to_owned(),
     }
 }

@@ -69,7 +69,7 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
         Format::Table | Format::Wide => session.out.raw(text(&items, args.all, &Reader::of(session)).as_bytes())?,
         _ => session.out.report(&report(&items, lang))?,
     }
-    Ok(match items.first().filter(|item| args.check && !is_accepted(item)).map(TodoItem::urgency) {
+    Ok(match items.first().filter(|item| args.check && is_open(item)).map(TodoItem::urgency) {
         None => Exit::Done,
         Some(Urgency::Stopped | Urgency::Unconfirmed) => Exit::NoLeader,
         Some(_) => Exit::Degraded,
@@ -112,7 +112,7 @@ impl Collector {
 pub(super) async fn summary(session: &Session) -> Option<String> {
     let listing = async { Collector::find(session).await?.items(Lang::En).await };
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
-    let open = Vec::from_iter(items.iter().filter(|item| !is_accepted(item)));
+    let open = Vec::from_iter(items.iter().filter(|item| is_open(item)));
     let (lang, urgent) = (session.out.lang, open.iter().filter(|item| item.urgency() <= Urgency::Today).count());
     Some(if open.is_empty() {
         say!(lang, "todo-nothing")
@@ -164,6 +164,11 @@ const fn is_accepted(item: &TodoItem) -> bool {
     item.accepted_until_ms != 0
 }
 
+/// The list ends with the limits and the accepted risks, which ask for nothing.
+fn is_open(item: &TodoItem) -> bool {
+    !is_accepted(item) && item.urgency() != Urgency::Limit
+}
+
 /// Returns the JSON key, the mark and the heading of an item's urgency.
 fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
     match item.urgency() {
@@ -173,12 +178,13 @@ fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
         Urgency::Today | Urgency::Unspecified => ("today", '▲', say!(lang, "todo-today")),
         Urgency::Soon => ("soon", '○', say!(lang, "todo-soon")),
         Urgency::Risk => ("risk", '◇', say!(lang, "todo-risk")),
+        Urgency::Limit => ("limit", '–', say!(lang, "todo-limit")),
     }
 }
 
 /// Sentences do not fit into columns, so people get a list.
 fn text(items: &[TodoItem], all: bool, reader: &Reader<'_>) -> String {
-    let (lang, open) = (reader.lang, items.partition_point(|item| !is_accepted(item)));
+    let (lang, open) = (reader.lang, items.partition_point(is_open));
     let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
     let shown = if all { items } else { &items[..open] };
     for group in shown.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
@@ -208,11 +214,11 @@ fn advice(item: &TodoItem, reader: &Reader<'_>) -> Vec<String> {
         let until = reader.zone.minute(item.accepted_until_ms, lang);
         return vec![format!("  {id}, {}", say!(lang, "todo-accepted-until", until, reason = item.accepted_because))];
     }
-    let next = item
-        .may_accept
+    let next = (item.may_accept && is_open(item))
         .then(|| say!(lang, "todo-or-accept", id))
         .or(item.may_tick.then(|| say!(lang, "todo-then-tick", id)));
-    [format!("  → {}", item.remedy)].into_iter().chain(next.map(|next| format!("    {next}"))).collect()
+    let remedy = (!item.remedy.is_empty()).then(|| format!("  → {}", item.remedy));
+    remedy.into_iter().chain(next.map(|next| format!("    {next}"))).collect()
 }
 
 pub(super) fn value(item: &TodoItem) -> Value {

@@ -12,7 +12,6 @@ use plantao_client::{AdminNode, Cluster};
 use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
 use plantao_text::Lang;
-use plantao_text::warnings::LEVEL_NOT_SERVED;
 use serde_json::{Map, json};
 
 /// Rolling upgrades.
@@ -123,8 +122,8 @@ fn report(
         footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(picture.raised_ms), picture.reason));
     }
     // While a node does not serve, upgrading one node at a time would stop the clinic.
-    footer.push(match unserved.and_then(|warning| LEVEL_NOT_SERVED.lines(lang, &warning.values)) {
-        Some((what, remedy)) => format!("■ {what} → {remedy}"),
+    footer.push(match unserved {
+        Some(fault) => format!("■ {} → {}", lang.say(fault.problem()), lang.say(fault.fix())),
         None => told(lang, next),
     });
     let row = |node: &NodeProgram| {

@@ -42,6 +42,8 @@ pub struct Topology {
     linked: BTreeMap<u64, BTreeSet<u64>>,
     /// Running voters that cannot store entries. They still relay.
     unfit: BTreeSet<u64>,
+    /// The site of each node, as far as it is known.
+    sites: BTreeMap<u64, String>,
     /// Some pair of running nodes lacks a link. Otherwise only the number of voters matters.
     has_gaps: bool,
 }
@@ -67,7 +69,7 @@ impl Topology {
                 |other: u64| (voters.contains(one) || voters.contains(&other)) && !gaps.contains(&(*one, other));
             others.extend(running.iter().filter(|other| own.contains(&(*one, **other)) || is_presumed(**other)));
         }
-        Self { voters, linked, unfit: BTreeSet::new(), has_gaps: !gaps.is_empty() }
+        Self { voters, linked, unfit: BTreeSet::new(), sites: BTreeMap::new(), has_gaps: !gaps.is_empty() }
     }
 
     /// Marks these nodes as running but unable to store entries.
@@ -77,11 +79,28 @@ impl Topology {
         self
     }
 
-    /// Returns how many more nodes may fail, in the worst case, while a majority still works; `None` if too few voters run.
+    /// Makes the nodes of one site fail together, as they do in a power cut.
+    #[must_use]
+    pub fn with_sites(mut self, sites: impl IntoIterator<Item = (u64, String)>) -> Self {
+        self.sites.extend(sites.into_iter().filter(|(_, site)| !site.is_empty()));
+        self
+    }
+
+    /// Returns how many more sites may fail, in the worst case, while a majority still works; `None` if too few voters run.
     #[must_use]
     pub fn spare(&self) -> Option<usize> {
-        let running = self.linked.keys().filter(|node| self.counts(node)).count();
-        let by_number = running.checked_sub(self.voters.len() / 2 + 1)?;
+        let mut votes_by_site = BTreeMap::new();
+        for node in self.linked.keys().filter(|node| self.counts(node)) {
+            *votes_by_site.entry(self.sites.get(node).ok_or(node)).or_insert(0) += 1;
+        }
+        let mut votes = Vec::from_iter(votes_by_site.into_values());
+        let mut extra_votes = votes.iter().sum::<usize>().checked_sub(self.voters.len() / 2 + 1)?;
+        votes.sort_unstable();
+        let mut by_number = 0;
+        while let Some(largest) = votes.pop_if(|largest| *largest <= extra_votes) {
+            extra_votes -= largest;
+            by_number += 1;
+        }
         if !self.has_gaps {
             return Some(by_number);
         }
@@ -187,6 +206,17 @@ mod tests {
         assert_eq!(told(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
         assert_eq!(told(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));
         assert_eq!(told(behind_nat(20, 5, &[3, 19, 20])), (Some(2), vec![]));
+    }
+
+    #[test]
+    fn voters_of_one_site_are_one_spare() {
+        let spare = |sites: &[&str]| {
+            let all = Vec::from_iter((1..).take(sites.len()));
+            let sites = all.iter().zip(sites).map(|(node, site)| (*node, (*site).to_owned()));
+            behind_nat(all.len() as u64, all.len() as u64, &all).with_sites(sites).spare()
+        };
+        assert_eq!([spare(&["a", "b", "c"]), spare(&["a", "a", "c"]), spare(&["", "", ""])], [1, 0, 1].map(Some));
+        assert_eq!([spare(&["a", "a", "b", "b", "c"]), spare(&["a", "b", "c", "d", "e"])], [Some(1), Some(2)]);
     }
 
     #[test]

@@ -11,6 +11,7 @@
 mod archive_socket;
 mod background;
 mod budgets;
+mod failure;
 mod listeners;
 mod opening;
 mod platform;
@@ -44,7 +45,7 @@ use plantao_node_services::members::Members;
 use plantao_node_services::processes::RestartOrder;
 use plantao_node_services::survivor::{Order, QuorumRecoverer};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
-use plantao_node_services::telemetry::{RequestCounts, metrics};
+use plantao_node_services::telemetry::{RequestCounts, scrape::MetricsServer};
 use plantao_node_store::chunks::DirectoryOptions;
 use plantao_node_store::chunks::scrub::ScrubOptions;
 use plantao_node_store::crypto::JournalSeal;
@@ -62,6 +63,7 @@ use tokio_util::sync::CancellationToken;
 use tonic_health::server::HealthReporter;
 use tracing::{info, warn};
 
+pub use failure::report_failure;
 use listeners::{Listener, Listeners};
 use opening::superseded;
 pub use opening::{Core, certificates, check_start, log_identity, owner, passphrase_cost, slot_secret, storage_key};
@@ -112,6 +114,7 @@ pub struct App {
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
     would_not_start: Arc<AtomicBool>,
+    metrics: Option<MetricsServer>,
 }
 
 impl App {
@@ -165,8 +168,10 @@ impl App {
             report.clone(),
             stopping.clone(),
         );
+        let mut metrics = None;
         if let Some(address) = config.listen.metrics {
-            metrics::serve(address)?;
+            let server = metrics.insert(MetricsServer::bind(address).await?).clone();
+            tasks.supervise(Task::Scrapes, move || server.clone().run());
         }
         let health = HealthReporter::new();
         let (core, early) = starting::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
@@ -281,6 +286,7 @@ impl App {
             restart,
             restart_orders: Some(restart_orders),
             would_not_start: Arc::default(),
+            metrics,
         };
         app.serve(config, health, survivors, invitations, doorway, started)?;
         drop(early);

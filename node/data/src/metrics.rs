@@ -41,6 +41,15 @@ names! {
         "Claims about the whole cluster, by `claim` and `state` (holds, fails, unknown, limit), as this node sees them.";
     CLAIM_EVIDENCE_AGE = "plantao_claim_evidence_age_seconds", gauge, Seconds,
         "The age of the oldest evidence among the claims of this `claim` that hold. NaN if none holds.";
+    NODE_CLAIMS = "plantao_node_claims", gauge, Count,
+        "1 for each `node` of the cluster and each `claim` about it, with its `state`. A silent node's claims are unknown.";
+    FINDINGS = "plantao_findings", gauge, Count,
+        "Open findings of the whole cluster, by `kind`, `class` (fault, task), `urgency` and `node`, which is empty for the cluster.";
+    FINDINGS_AGE = "plantao_findings_age_seconds", gauge, Seconds, "Time since this node collected the findings.";
+    WORK_STOPPED = "plantao_work_stopped", gauge, Count,
+        "1 while a finding says that work has stopped or that nothing is confirmed, as this node sees it.";
+    BACKUP_AGE = "plantao_backup_age_seconds", gauge, Seconds,
+        "Time since the newest backup that can be restored. NaN if there is none.";
     PAGES_SILENT = "plantao_pages_silent", gauge, Count,
         "Web apps that used this node and have stopped connecting to it.";
     CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds,

@@ -114,6 +114,7 @@ tasks! {
     Leases = "leases", Restart, "extends and enforces the leases of certificates";
     Outages = "outages", Restart, "measures times without a majority";
     Claims = "claims", Restart, "reports this node's health to the other nodes";
+    Survey = "survey", Restart, "examines this server's disks, key files and memory";
     Notices = "notices", Restart, "sends e-mail";
     Unseal = "unseal", Report, "fetches the root key";
     Keys = "keys", Restart, "takes the steps of a key rotation";
@@ -131,6 +132,7 @@ tasks! {
     Names = "names", Restart, "saves the last good address of each name";
     TimeFloor = "time_floor", Restart, "saves the last time that a majority agreed on";
     TimeOfDay = "time_of_day", Restart, "notes the time of day while cluster time is ahead";
+    Scrapes = "scrapes", Restart, "serves the metrics";
     Events = "events", Restart, "records events";
     NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";
     DiskMetrics = "disk_metrics", Restart, "refreshes the metrics of the disks";
@@ -149,7 +151,7 @@ impl Task {
             self,
             Leader | LeadHistory | Succession | StalledLead | Members | Upgrade | Unseal | Keeper | OwnLock
         ) || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
-            || matches!(self, Health | Claims | Events | NodeMetrics | DiskMetrics)
+            || matches!(self, Health | Claims | Survey | Scrapes | Events | NodeMetrics | DiskMetrics)
     }
 }
 

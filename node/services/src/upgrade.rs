@@ -11,6 +11,7 @@
 //! Only an operator raises the level past [`LEVEL_SERVED`]. Nodes raise it that far themselves, as they serve no lower level.
 
 use crate::members::peer_address;
+use crate::monitoring::finding::{Finding, kinds};
 use plantao_domain::cluster::NodeRow;
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::upgrade::{self, Capability, LEVEL_SERVED, LevelRow};
@@ -21,9 +22,6 @@ use plantao_node_raft::consensus::{Affiliation, Consensus, Program, ask_programs
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 use plantao_proto::refusal::error_status;
-use plantao_text::Lang;
-use plantao_text::cases::Case;
-use plantao_text::warnings::{Kind, LEVEL_NOT_SERVED};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Status};
@@ -191,7 +189,7 @@ impl Upgrades {
     pub async fn raise_until_served(self, node: Actor) {
         let (consensus, began, mut logged) = (self.requests.consensus(), Instant::now(), None);
         while !consensus.levels().is_served() {
-            if let (Some(warning), Ok(status)) = (unserved(consensus), self.look().await) {
+            if let (Some(finding), Ok(status)) = (unserved(consensus), self.look().await) {
                 let is_ready = |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM);
                 let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();
                 if waits_for.is_empty() && consensus.leads() {
@@ -201,8 +199,8 @@ impl Upgrades {
                 } else if began.elapsed() > SILENT_WAIT_MAX {
                     let waits_for = format!("{waits_for:?}");
                     if logged.replace(waits_for.clone()).as_ref() != Some(&waits_for) {
-                        let (problem, remedy) = warning.kind.lines(Lang::En, &warning.values).unwrap_or_default();
-                        tracing::error!(code = warning.kind.code, waits_for, remedy, "{problem}");
+                        let [problem, remedy] = finding.sentences().map(|text| text.english());
+                        tracing::error!(code = finding.kind.code, waits_for, remedy, "{problem}");
                     }
                 }
             }
@@ -224,15 +222,20 @@ pub fn raise_alone(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Com
         .then(|| (as_operator(actor), Command::RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
 }
 
-/// Returns a warning if this node's data has a level that it does not serve. A new member has no data yet, and gets no warning.
-pub(crate) fn unserved(consensus: &Consensus) -> Option<Case<Kind>> {
+kinds! {
+    LEVEL_NOT_SERVED(level): Fault(Stopped) => {
+        code: code::LEVEL_NOT_SERVED, claim: Some(Saves), mail: NotSent, task: tasks::CANNOT_OPEN,
+    };
+}
+
+/// Returns a finding if this node's data has a level that it does not serve. A new member has no data yet, and gets none.
+pub(crate) fn unserved(consensus: &Consensus) -> Option<Finding> {
     let levels = consensus.levels();
     (!levels.is_served() && consensus.progress().index > 0).then(|| LEVEL_NOT_SERVED.with([&levels.reached()]))
 }
 
-/// Returns the warning about an unserved level as a status that refuses a call. The caller may try another node.
+/// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.
 pub fn unserved_status(consensus: &Consensus) -> Option<Status> {
-    let Case { kind, values } = unserved(consensus)?;
-    let (problem, remedy) = kind.lines(Lang::En, &values)?;
-    Some(error_status(Code::Unavailable, problem, kind.code, &remedy, true))
+    let finding = unserved(consensus)?.wire();
+    Some(error_status(Code::Unavailable, finding.message, finding.code, &finding.help, true))
 }

@@ -10,7 +10,8 @@
 //! listener is open during the wait, so `plantaod probe` reports that no node runs.
 
 use plantao_client::lock::KeyFolder;
-use plantao_message::text;
+use plantao_message::{Text, text};
+use plantao_node_app::app::report_failure;
 use plantao_node_app::config::Config;
 use plantao_node_store::crypto::SlotSource;
 use plantao_node_store::storage::fs::DataDir;
@@ -21,11 +22,13 @@ use std::io::{self, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 /// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The other nodes forget the reason of the wait when they restart.
+const REPORT_EVERY: Duration = Duration::from_secs(30);
 
 /// A resource that the node needs and that is not available yet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -86,7 +89,7 @@ fn find(config: &Config) -> BTreeSet<Late> {
 
 /// Waits until every address and file that a start needs is available, and returns whether it had to wait. Cancel safe.
 pub(super) async fn wait(config: &Config) -> bool {
-    let mut told = BTreeSet::new();
+    let (mut told, mut reported_at) = (BTreeSet::new(), None::<Instant>);
     if !DataDir::new(&config.node.data_dir).identity().exists() {
         // The node was never created, or is lost. Do not wait: the start reports which command to run.
         return false;
@@ -104,6 +107,10 @@ pub(super) async fn wait(config: &Config) -> bool {
                 info!("everything that this node waited for is there");
             }
             return !told.is_empty();
+        }
+        if let Some(first) = late.first().filter(|_| reported_at.is_none_or(|at| at.elapsed() >= REPORT_EVERY)) {
+            Box::pin(report_failure(config, &Text::of(first))).await;
+            reported_at = Some(Instant::now());
         }
         sleep(PAUSE).await;
     }

@@ -6,6 +6,7 @@ use anyhow::{Context, bail, ensure};
 use plantao_client::transport::http;
 use plantao_message::{Phrase, text};
 use plantao_node_data::metrics::RAFT_LEADER_KNOWN;
+use plantao_node_services::telemetry::scrape::OWN_PATH;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
@@ -46,7 +47,7 @@ fn reachable(listen: SocketAddr) -> SocketAddr {
 
 #[tokio::main(flavor = "current_thread")]
 async fn ask(address: SocketAddr) -> anyhow::Result<String> {
-    let url = format!("http://{address}/metrics");
+    let url = format!("http://{address}{OWN_PATH}");
     let mut response =
         http::get_directly(&url, ANSWER_TIME_MAX).await.with_context(|| text!("server-nothing-answers-on", address))?;
     ensure!(response.status() == 200, text!("server-service-on-not-healthy-node", address));

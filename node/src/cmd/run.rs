@@ -3,11 +3,11 @@
 use super::{ConfigArguments, late, ownership, quorum, restart};
 use anyhow::Context;
 use plantao_client::lock::{KeyFolder, Request};
-use plantao_client::process::{program, recent_log};
-use plantao_message::{Phrase, text};
-use plantao_node_app::app::{App, Platform, check_start};
+use plantao_client::process::{program, recent_log, watchdog};
+use plantao_message::{Phrase, Text, chain, text};
+use plantao_node_app::app::{App, Platform, check_start, report_failure};
 use plantao_node_app::config::Config;
-use plantao_node_services::monitoring::health::disk_fault;
+use plantao_node_services::monitoring::findings::disk_fault;
 use plantao_node_services::survivor::Order;
 use plantao_node_services::telemetry;
 use std::io::Write;
@@ -57,20 +57,20 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     if let Some(limit_mebibytes) = plantao_node_base::memory::insufficient_limit_mebibytes() {
         warn!(limit_mebibytes, "Linux may kill this node for lack of memory; give it at least 512 MiB");
     }
-    let (data, images) = (config.node.data_dir.clone(), config.chunk_dir());
+    watchdog::start();
     let ended = tokio::select! {
-        ended = Box::pin(node(config, &arguments.config)) => ended,
+        ended = Box::pin(node(config.clone(), &arguments.config)) => ended,
         // The owning process is gone, so nobody waits for a graceful stop, and a node survives any sudden exit.
         () = plantao_node_local::local_network::owner_ended() => std::process::exit(1),
     };
-    if ended.is_err() {
-        for directory in [&data, &images] {
-            if let Some(fault) = disk_fault(directory) {
-                let directory = directory.display();
-                error!(%directory, what_now = fault.remedy(), "{fault}");
-                break;
-            }
+    if let Err(error) = &ended {
+        let directories = [config.node.data_dir.clone(), config.chunk_dir()];
+        let fault = directories.iter().find_map(|directory| Some((directory.display(), disk_fault(directory)?)));
+        if let Some((directory, fault)) = &fault {
+            error!(%directory, what_now = fault.remedy(), "{fault}");
         }
+        let why = fault.map_or_else(|| chain(error.as_ref()), |(_, fault)| Text::of(&fault));
+        Box::pin(report_failure(&config, &why)).await;
     }
     ended
 }

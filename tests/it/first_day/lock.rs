@@ -9,7 +9,7 @@ use crate::status::alerts::SERVER;
 use plantao_client::lock::{KeyFolder, Request};
 use plantao_client::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
 use plantao_node_services::lock::BoxState;
-use plantao_node_services::monitoring::health::{plain_swap, plain_swap_at_boot};
+use plantao_node_services::monitoring::findings::{plain_swap, plain_swap_at_boot};
 use plantao_test_needs::{has, has_python};
 use prost::Message as _;
 use std::fs;

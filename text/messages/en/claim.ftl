@@ -10,9 +10,6 @@ claim-fails = NO, for { $age }: { $why }
 claim-unknown = unknown, for { $age }: { $why }
 claim-limit = not assured: { $why }
 claim-with-deadline = { $text }; ends in { $left }
-claim-unready-device =
-    the browser of { $person } ({ $kind }) could not keep working if the unit's server stopped
-    in it, install the unit's certificate and open Posso atender?, which says what is missing; a manager can mark it as not needed on the page Proteção
 claim-somebody = a member of staff
 claim-monitor = Outside monitor: { $address }
 claim-test-failed = { $node } did NOT send the test e-mail.

@@ -64,12 +64,10 @@ cli-situation =
     }
 cli-node-silent =
     { HAS($why) ->
-        [no] ■ { $node }: does not answer → check that server and its internet link: systemctl status plantaod
-       *[yes] ■ { $node }: does not answer ({ $why }) → check that server and its internet link: systemctl status plantaod
+        [no] ■ { $node } does not answer → check that server and its internet link: systemctl status plantaod
+       *[yes] ■ { $node } does not answer ({ $why }) → check that server and its internet link: systemctl status plantaod
     }
 cli-node-unreached = ▲ { $node }: does not answer this computer ({ $why }), but answers the other nodes → plantao context show; plantao doctor
-cli-node-behind = ▲ { $node }: { $entries } entries behind → plantao status -W
-cli-node-sealed = ▲ { $node }: lacks the root key, and serves no patient data → plantao doctor says how to restore the key
 cli-no-leader = ■ no node leads: nothing can be written → bring a stopped node back; reads go on with --stale
 cli-plan =
     { HAS($behind) ->
@@ -88,7 +86,7 @@ cli-before = Before:
 cli-after = After:
 cli-digests-equal = { $nodes } nodes have identical data at index { $index }.
 cli-digests-not-compared = The nodes' data could not be compared at a common log index ({ $nodes } answered) → plantao digest --wait 60
-cli-digest-missing = ■ { $node }: does not answer ({ $why })
+cli-digest-missing = ■ { $node } does not answer ({ $why })
 cli-quorum-there = There is a quorum: { $answering } of { $voters } voters answer.
 cli-quorum-lost = No quorum: { $answering } of { $voters } voters answer; { $latest } has the latest entry → try to start another voter; if they never come back: plantao quorum recover or, with the node stopped, plantaod quorum show
 cli-trail-whole = The audit trail is intact: { $entries } entries.
@@ -168,7 +166,7 @@ cli-proof-finding =
                *[no] {""}
             } → check that node's disk; its copies do not count towards the 3-2-1 rule
         [overdue] ▲ { $node }: the integrity check of its copies is overdue → raise chunks.scrub_rate there
-        [silent] ■ { $node }: does not answer → check that server and its internet link
+        [silent] ■ { $node } does not answer → check that server and its internet link
         [no_store] ■ { $node }: has no usable chunk directory → look at its log and its disk
        *[state] ■ { $node }: its records could not be compared, or differ → plantao digest
     }
@@ -189,8 +187,6 @@ cli-copies =
         [0] {""}
        *[other] {" "}· { $bad } bad copies since its start
     }
-cli-link-cut = ■ link { $pair } cut since { $since }, and both nodes are up → look at the internet links, the VPN and the firewall between them; on { $from }: { $command }
-cli-leading-node = { $name } (leader)
 cli-warning = warning: { $warning }
 cli-either = { $one } or { $other }
 cli-both = { $one } and { $other }

@@ -1333,7 +1333,7 @@ code-OWN_CERTIFICATE_REVOKED = your certificate was revoked
     .why = an operator revoked it, for example because it was replaced or its key was exposed. A revocation is final.
 
 code-NODE_EXPIRED = the nodes' certificates have expired
-    .fix = if this computer's clock is right, follow: plantao explain PlantaoCertificateExpires
+    .fix = if this computer's clock is right, issue a new one for each node, on the computer that has the CA: plantao pki issue --help
     .why = the nodes' certificates were not renewed in time, or this computer's clock is ahead.
 
 code-CLOCKS_DISAGREE = the clock of this computer or of the nodes is wrong

@@ -8,4 +8,3 @@ link-heading = Links between the nodes:
 link-hub = ▲ The units reach each other only through { $name }: if it stops, they can only work provisionally → forward port 7402 to one unit, use IPv6, or add a second server with a public address
 link-hub-of-some = ▲ If { $name } stops, these can only work provisionally: { $others } → forward port 7402 to a voting unit, use IPv6 in all units, or add a second server with a public address
 link-out-of-sight = ▲ No server with a public address answers, and without one the units behind NAT cannot be seen from here: they may be running → check the internet link here; if it works, bring the public server back first, and do not use plantao quorum recover
-link-hub-during-cut = ▲ Meanwhile the traffic goes through { $name }: if it stops too, units can only work provisionally.

@@ -385,3 +385,5 @@ server-last-write-at = , last write at { $at }
 server-would-be-lost = lost      { $loss }
 server-counts-and-more = { $counts }, and { $count } more
 server-cluster-refused = the cluster refused: { $why }
+server-disk-full = the disk of a directory of this node is full
+server-disk-read-only = the disk of a directory of this node is mounted read-only

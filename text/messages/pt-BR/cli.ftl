@@ -75,12 +75,6 @@ cli-node-silent =
        *[yes] ■ { $node } não responde ({ $why }) → { cli-look-at-node }
     }
 cli-node-unreached = ▲ { $node } não responde a este computador ({ $why }), mas responde aos outros nós → plantao context show; plantao doctor
-cli-node-behind =
-    ▲ { $node } está { $entries } { $entries ->
-        [1] alteração
-       *[other] alterações
-    } atrás dos outros → acompanhe: plantao status -W
-cli-node-sealed = ▲ { $node } está sem a chave raiz e não mostra dados de pacientes → plantao doctor diz como recuperar a chave
 cli-no-leader = ■ Nenhum nó lidera: nada é confirmado → ligue os nós que estão parados; para consultar enquanto isso: --stale
 cli-plan =
     { HAS($behind) ->
@@ -227,8 +221,6 @@ cli-copies =
         [1] {" "}· 1 cópia danificada desde o início
        *[other] {" "}· { $bad } cópias danificadas desde o início
     }
-cli-link-cut = ■ A conexão { $pair } caiu em { $since }, e os dois nós funcionam → veja a internet, a VPN e o firewall entre eles; em { $from }: { $command }
-cli-leading-node = { $name } (líder)
 cli-warning = aviso: { $warning }
 cli-either = { $one } ou { $other }
 cli-both = { $one } e { $other }

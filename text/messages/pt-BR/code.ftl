@@ -1335,7 +1335,7 @@ code-OWN_CERTIFICATE_REVOKED = seu certificado foi revogado
     .why = um operador o revogou, por exemplo porque ele foi substituído ou a chave vazou. A revogação é definitiva.
 
 code-NODE_EXPIRED = os certificados dos nós venceram
-    .fix = se o relógio deste computador está certo, siga: plantao explain PlantaoCertificateExpires
+    .fix = se o relógio deste computador está certo, emita um novo para cada nó, no computador que tem a CA: plantao pki issue --help
     .why = os certificados dos nós não foram renovados a tempo, ou o relógio deste computador está adiantado.
 
 code-CLOCKS_DISAGREE = o relógio deste computador ou o dos nós está errado

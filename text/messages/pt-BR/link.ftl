@@ -8,4 +8,3 @@ link-heading = Conexões entre os nós:
 link-hub = ▲ As unidades só se alcançam por meio de { $name }: se ele parar, elas passam ao modo provisório → encaminhe a porta 7402 para uma unidade, use IPv6 ou inclua um segundo servidor com endereço público
 link-hub-of-some = ▲ Se { $name } parar, modo provisório em: { $others } → encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua um segundo servidor com endereço público
 link-out-of-sight = ▲ Nenhum servidor com endereço público responde, e sem ele as unidades atrás de NAT não aparecem aqui: elas podem estar funcionando → confira a internet daqui; se ela funciona, recupere primeiro o servidor público, e não use plantao quorum recover
-link-hub-during-cut = ▲ Enquanto isso, o tráfego passa por { $name }: se ele também parar, unidades passam ao modo provisório.

@@ -391,3 +391,5 @@ server-last-write-at = , última gravação em { TIME($at) }
 server-would-be-lost = perda     { $loss }
 server-counts-and-more = { $counts }, e mais { $count }
 server-cluster-refused = o cluster recusou: { $why }
+server-disk-full = o disco de um diretório deste nó está cheio
+server-disk-read-only = o disco de um diretório deste nó só permite leitura

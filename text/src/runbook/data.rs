@@ -88,7 +88,7 @@ pub(super) fn everything_lost(network: &Network) -> Page {
          $ plantao unit list\n\
          $ plantao status --check\n\
          ```\n\
-         As unidades aparecem, e a situação é BOA. Peça à recepção que entre no sistema web e olhe a agenda.\n\n\
+         As unidades aparecem, e a situação é BOA ou SEM RESERVA. Peça à recepção que entre no sistema web e olhe a agenda.\n\n\
          ## Como voltar\n\
          A restauração não altera o disco de backup: dá para repeti-la em outro servidor, com outro horário.\n",
         contacts(network),
@@ -132,7 +132,7 @@ pub(super) fn ransomware(network: &Network) -> Page {
          $ plantao status --check\n\
          $ plantao person list\n\
          ```\n\
-         A situação é BOA, e a lista só tem pessoas que você conhece. Há um backup novo em um disco desconectado.\n\n\
+         A situação é BOA ou SEM RESERVA, e a lista só tem pessoas que você conhece. Há um backup novo em um disco desconectado.\n\n\
          ## Como voltar\n\
          Não ligue os servidores antigos à rede antes de reinstalar o sistema deles.\n",
         contacts(network),

@@ -1,7 +1,7 @@
 //! Formats a claim that the node has already evaluated, for *Proteção* and *Posso atender?*. This module does no I/O.
 
 use plantao_proto::public::v1;
-use plantao_text::claims::{self, Claim, causes};
+use plantao_text::claims::{self, Claim};
 use plantao_text::{Lang, span};
 
 pub(super) struct Shown {
@@ -17,7 +17,7 @@ pub(super) struct Shown {
 impl Shown {
     /// Returns `None` for a kind of claim that only a newer release knows.
     pub(super) fn of(claim: &v1::Claim) -> Option<Self> {
-        let (kind, why) = (Claim::named(&claim.kind)?, causes::lines(Lang::PtBr, &claim.cause, &claim.values).0);
+        let (kind, why) = (Claim::named(&claim.kind)?, Lang::PtBr.say(claim.why()));
         let (tone, brief) = match claim.standing() {
             "holds" => ("good", format!("há {}", span(claim.age_ms))),
             "limit" => ("mute", "sem garantia".to_owned()),

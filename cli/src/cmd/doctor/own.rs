@@ -2,8 +2,8 @@
 //! functions are pure.
 
 use super::Finding;
-use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, DoorUnit, GetStatusResponse, Member, NodeRole};
-use plantao_text::door::UNPROVED;
+use plantao_message::{Text, text};
+use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, GetStatusResponse, NodeRole};
 use std::collections::BTreeSet;
 
 /// A larger clock offset causes trouble, because requests carry an expiry time.
@@ -47,14 +47,21 @@ pub(super) struct Credential {
     pub(super) key_mode: u32,
 }
 
-fn own(id: &str, case: &str, verdict: CheckVerdict, about: &str, values: Vec<String>) -> Finding {
-    Finding { id: id.to_owned(), case: case.to_owned(), verdict, about: about.to_owned(), values, seen: None }
+/// `case` is the check and its result, such as `D31 ends`.
+fn own(case: &str, verdict: CheckVerdict, about: &str, seen: Text, help: Option<Text>) -> Finding {
+    let (id, case) = case.split_once(' ').unwrap_or_default();
+    let values = match &seen {
+        Text::Message { values, .. } => values.iter().map(|(_, value)| value.english()).collect(),
+        _ => Vec::new(),
+    };
+    let (id, case, about, help) = (id.to_owned(), case.to_owned(), about.to_owned(), help.unwrap_or_default());
+    Finding { id, case, verdict, about, values, seen, help, todo_id: String::new(), is_limit: false }
 }
 
-use CheckVerdict::{Attention, Bad, Ok as Fine, Unknown};
+use CheckVerdict::{Attention, Bad, Ok as Fine};
 
 pub(super) fn findings(gathered: &Gathered) -> Vec<Finding> {
-    [credentials, clocks, endpoints, networks, versions, voters, staff, unboxed_keys]
+    [credentials, clocks, endpoints, networks, versions, unboxed_keys]
         .iter()
         .flat_map(|check| check(gathered))
         .collect()
@@ -66,28 +73,25 @@ pub(super) fn door(gathered: &Gathered) -> Option<&Door> {
     answers.max_by_key(|status| status.role() == NodeRole::Leader)?.door.as_ref()
 }
 
-/// Checks whether each unit is ready for the gateway. A missing gateway must not change the exit code, so it is only a footnote.
-fn staff(gathered: &Gathered) -> Vec<Finding> {
-    let units = door(gathered).filter(|door| door.open).into_iter().flat_map(|door| &door.units);
-    let of = |unit: &DoorUnit| match unit.lack.as_str() {
-        "" => own("D38", "ok", Fine, &unit.node_name, Vec::new()),
-        UNPROVED => own("D38", UNPROVED, Unknown, &unit.node_name, Vec::new()),
-        lack => own("D38", lack, Attention, &unit.node_name, Vec::new()),
-    };
-    units.map(of).collect()
-}
-
 fn credentials(gathered: &Gathered) -> Vec<Finding> {
     let now = gathered.now_ms / 1_000;
     let of = |credential: &Credential| {
         let days = credential.not_after.saturating_sub(now).div_euclid(DAY_SECONDS);
         let (file, mode) = (credential.file.clone(), credential.key_mode);
         if mode & 0o077 != 0 {
-            return own("D31", "exposed", Bad, "", vec![file, format!("{mode:03o}")]);
+            return own(
+                "D31 exposed",
+                Bad,
+                "",
+                text!("health-d31-exposed", file, mode = format!("{mode:03o}")),
+                Some(text!("health-d31-exposed.fix")),
+            );
         }
-        let ends = now >= credential.renewal_due;
-        let (case, verdict) = if ends { ("ends", Attention) } else { ("ok", Fine) };
-        own("D31", case, verdict, "", vec![file, days.to_string()])
+        if now >= credential.renewal_due {
+            own("D31 ends", Attention, "", text!("health-d31-ends", file, days), Some(text!("health-d31-ends.fix")))
+        } else {
+            own("D31 ok", Fine, "", text!("health-d31-ok", file, days), None)
+        }
     };
     gathered.credentials.iter().map(of).collect()
 }
@@ -95,8 +99,19 @@ fn credentials(gathered: &Gathered) -> Vec<Finding> {
 fn unboxed_keys(gathered: &Gathered) -> Vec<Finding> {
     match gathered.unboxed_keys.as_deref() {
         None => Vec::new(),
-        Some([]) => vec![own("D39", "ok", Fine, "", Vec::new())],
-        Some(keys) => keys.iter().map(|key| own("D39", "readable", Attention, "", vec![key.clone()])).collect(),
+        Some([]) => vec![own("D39 ok", Fine, "", text!("health-d39-ok"), None)],
+        Some(keys) => keys
+            .iter()
+            .map(|file| {
+                own(
+                    "D39 readable",
+                    Attention,
+                    "",
+                    text!("health-d39-readable", file),
+                    Some(text!("health-d39-readable.fix")),
+                )
+            })
+            .collect(),
     }
 }
 
@@ -107,8 +122,17 @@ fn clocks(gathered: &Gathered) -> Vec<Finding> {
         let offset = exchange.theirs_ms.saturating_sub(exchange.sent_ms.saturating_add(halfway));
         // The part of the offset that latency could explain does not count.
         let certain = offset.unsigned_abs().saturating_sub(halfway.unsigned_abs());
-        let (case, verdict) = if certain > CLOCK_MS_MAX { ("off", Attention) } else { ("ok", Fine) };
-        Some(own("D32", case, verdict, node.name(), vec![offset.to_string()]))
+        Some(if certain > CLOCK_MS_MAX {
+            own(
+                "D32 off",
+                Attention,
+                node.name(),
+                text!("health-d32-off", ms = offset),
+                Some(text!("health-d32-off.fix")),
+            )
+        } else {
+            own("D32 ok", Fine, node.name(), text!("health-d32-ok", ms = offset), None)
+        })
     };
     gathered.nodes.iter().filter_map(of).collect()
 }
@@ -116,16 +140,28 @@ fn clocks(gathered: &Gathered) -> Vec<Finding> {
 fn endpoints(gathered: &Gathered) -> Vec<Finding> {
     let admin = gathered.nodes.iter().filter_map(|node| {
         let why = node.answer.as_ref().err()?;
-        Some(own("D33", "admin-silent", Bad, &node.address, vec![why.clone()]))
+        Some(own(
+            "D33 admin-silent",
+            Bad,
+            &node.address,
+            text!("health-d33-admin-silent", why),
+            Some(text!("health-d33-admin-silent.fix")),
+        ))
     });
     let public = gathered.public.iter().filter_map(|(address, answer)| {
         let why = answer.as_ref().err()?;
-        Some(own("D33", "public-silent", Bad, address, vec![why.clone()]))
+        Some(own(
+            "D33 public-silent",
+            Bad,
+            address,
+            text!("health-d33-public-silent", why),
+            Some(text!("health-d33-public-silent.fix")),
+        ))
     });
     let mut silent: Vec<_> = admin.chain(public).collect();
     if silent.is_empty() {
-        let count = (gathered.nodes.len() + gathered.public.len()).to_string();
-        silent.push(own("D33", "ok", Fine, "", vec![count.clone(), count]));
+        let count = gathered.nodes.len() + gathered.public.len();
+        silent.push(own("D33 ok", Fine, "", text!("health-d33-ok", count, all = count), None));
     }
     silent
 }
@@ -137,14 +173,25 @@ fn networks(gathered: &Gathered) -> Vec<Finding> {
     let mut wrong = Vec::new();
     for (node, status) in &answers {
         if status.cluster_id != first.cluster_id {
-            let names = vec![status.cluster_name.clone(), first.cluster_name.clone()];
-            wrong.push(own("D34", "other", Bad, &node.address, names));
+            wrong.push(own(
+                "D34 other",
+                Bad,
+                &node.address,
+                text!("health-d34-other", other = status.cluster_name, name = first.cluster_name),
+                Some(text!("health-d34-other.fix")),
+            ));
         } else if !seen.insert(status.node_id) {
-            wrong.push(own("D34", "twice", Attention, &status.node_name, Vec::new()));
+            wrong.push(own(
+                "D34 twice",
+                Attention,
+                &status.node_name,
+                text!("health-d34-twice"),
+                Some(text!("health-d34-twice.fix")),
+            ));
         }
     }
     if wrong.is_empty() {
-        wrong.push(own("D34", "ok", Fine, "", vec![first.cluster_name.clone()]));
+        wrong.push(own("D34 ok", Fine, "", text!("health-d34-ok", name = first.cluster_name), None));
     }
     wrong
 }
@@ -152,50 +199,20 @@ fn networks(gathered: &Gathered) -> Vec<Finding> {
 fn versions(gathered: &Gathered) -> Vec<Finding> {
     let told: BTreeSet<&str> =
         gathered.nodes.iter().filter_map(|node| Some(node.answer.as_ref().ok()?.version.as_str())).collect();
-    let list = told.iter().copied().collect::<Vec<_>>().join(", ");
-    // Every node supports a higher format level than the cluster uses: the upgrade can be finalized, but that is not urgent.
+    let versions = told.iter().copied().collect::<Vec<_>>().join(", ");
+    // Every node supports a higher format level than the cluster uses: the upgrade can be finalized.
     let levels = || gathered.nodes.iter().filter_map(|node| node.status.as_ref());
     let open = levels().count() > 0 && levels().all(|status| status.format_level_max > status.format_level);
-    let (case, verdict) = match told.len() {
-        2.. => ("skew", Attention),
-        _ if open => ("open", Fine),
-        _ => ("ok", Fine),
-    };
-    if told.is_empty() { Vec::new() } else { vec![own("D35", case, verdict, "", vec![list])] }
-}
-
-/// Checks the membership as the leader reports it, or else as the node with the highest applied index does.
-fn voters(gathered: &Gathered) -> Vec<Finding> {
-    let answers = gathered.nodes.iter().filter_map(|node| node.status.as_ref());
-    let source = answers.max_by_key(|status| (status.role() == NodeRole::Leader, status.term, status.applied_index));
-    let Some(source) = source else { return vec![own("D36", "unknown", Unknown, "", Vec::new())] };
-    let votes = |member: &&Member| !matches!(member.role(), NodeRole::Learner | NodeRole::Unspecified);
-    let voters: Vec<_> = source.members.iter().filter(votes).collect();
-    let count = voters.len();
-    let spare = super::status(gathered).and_then(|status| status.spare_voters()).unwrap_or(0);
-    let (case, verdict, value) = match count {
-        _ if spare < count.saturating_sub(1) / 2 => ("silent", Attention, spare),
-        _ if source.lead.as_ref().is_some_and(|lead| lead.pause.is_some()) => ("paused", Attention, 0),
-        ..3 => ("few", Attention, 0),
-        count if count.is_multiple_of(2) => ("even", Attention, count - 1),
-        count => ("ok", Fine, (count - 1) / 2),
-    };
-    let arithmetic = own("D36", case, verdict, "", vec![count.to_string(), value.to_string()]);
-    let distinct = |of: fn(&Member) -> &String| voters.iter().map(|member| of(member)).collect::<BTreeSet<_>>();
-    let (sites, media) = (distinct(|member| &member.site), distinct(|member| &member.medium));
-    let one = |found: &BTreeSet<&String>| found.first().map(|one| one.as_str()).unwrap_or_default().to_owned();
-    let mut placement = Vec::new();
-    if let Some((site, _)) = plantao_client::topology::crowded_site(voters.iter().map(|member| member.site.as_str())) {
-        placement.push(own("D37", "one-site", Attention, "", vec![site.to_owned()]));
-    }
-    if count > 1 && media.len() == 1 {
-        placement.push(own("D37", "one-medium", Attention, "", vec![one(&media)]));
-    }
-    if placement.is_empty() {
-        placement.push(own("D37", "ok", Fine, "", vec![sites.len().to_string(), media.len().to_string()]));
-    }
-    placement.insert(0, arithmetic);
-    placement
+    Vec::from_iter(match told.len() {
+        0 => None,
+        1 if open => {
+            Some(own("D35 open", Attention, "", text!("health-d35-open", versions), Some(text!("health-d35-open.fix"))))
+        }
+        1 => Some(own("D35 ok", Fine, "", text!("health-d35-ok", versions), None)),
+        _ => {
+            Some(own("D35 skew", Attention, "", text!("health-d35-skew", versions), Some(text!("health-d35-skew.fix"))))
+        }
+    })
 }
 
 impl NodeAnswer {

@@ -3,7 +3,7 @@
 use super::own::{Credential, Exchange, Gathered, NodeAnswer};
 use super::*;
 use crate::golden::MOMENT;
-use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse, Member, NodeRole};
+use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse, Member, NodeRole, Warning};
 
 fn check(id: &str, case: &str, verdict: CheckVerdict, values: &[&str], seen: &str, help: &str) -> Check {
     Check {
@@ -13,6 +13,7 @@ fn check(id: &str, case: &str, verdict: CheckVerdict, values: &[&str], seen: &st
         seen: seen.into(),
         help: help.into(),
         values: values.iter().map(|value| (*value).to_owned()).collect(),
+        finding: None,
     }
 }
 
@@ -54,14 +55,21 @@ fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeAnswer {
     }
 }
 
-fn fine() -> Check {
-    check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "41 % of the data disk is free (120 GB)", "")
+fn fine(subject: &str) -> Check {
+    let what = text!("finding-space-ok", percent = 41, free = "120 GB");
+    let finding =
+        Warning { message: what.english(), what: Some((&what).into()), subject: subject.into(), ..Warning::default() };
+    Check { finding: Some(finding), ..check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], &what.english(), "") }
 }
 
 fn healthy() -> Gathered {
     Gathered {
         now_ms: MOMENT,
-        nodes: vec![node(1, "centro", vec![fine()]), node(2, "jardins", vec![fine()]), node(3, "cofre", vec![fine()])],
+        nodes: vec![
+            node(1, "centro", vec![fine("centro")]),
+            node(2, "jardins", vec![fine("jardins")]),
+            node(3, "cofre", vec![fine("cofre")]),
+        ],
         public: vec![("10.0.0.1:7400".into(), Ok(()))],
         credentials: vec![Credential {
             file: "op.crt".into(),
@@ -84,7 +92,7 @@ fn ill() -> Gathered {
         "move node.data_dir to a disk\u{1b}[2J",
     );
     let newer = check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool");
-    gathered.nodes[1] = node(2, "jardins", vec![fine(), memory, newer]);
+    gathered.nodes[1] = node(2, "jardins", vec![fine("jardins"), memory, newer]);
     gathered.nodes[1].answer.as_mut().unwrap().version = "0.2.0".into();
     gathered.nodes[1].clock = Some(Exchange { sent_ms: MOMENT, got_ms: MOMENT + 4, theirs_ms: MOMENT - 3_600_000 });
     gathered.nodes[2].answer = Err(crate::golden::refused());
@@ -105,11 +113,6 @@ pub(crate) fn attention(lang: Lang) -> Report {
 
 fn wrong(gathered: &Gathered) -> Vec<String> {
     let findings = findings(gathered);
-    for finding in findings.iter().filter(|finding| finding.seen.is_none()) {
-        let own = text::of_tool(&finding.id, &finding.case);
-        assert!(own.is_some(), "{} {} has no text", finding.id, finding.case);
-        assert!(!finding.told(Lang::PtBr).0.contains('{'), "{} {}", finding.id, finding.case);
-    }
     let wrong = findings.iter().filter(|finding| !finding.fine());
     wrong.map(|finding| format!("{} {}", finding.id, finding.case)).collect()
 }
@@ -119,9 +122,6 @@ fn each_fault_that_only_the_caller_sees_is_found_and_nothing_else() {
     assert_eq!(wrong(&healthy()), Vec::<String>::new());
     assert_eq!(exit(&findings(&healthy())), Exit::Done);
     assert_eq!(exit(&findings(&ill())), Exit::Degraded);
-    let status = |gathered: &mut Gathered, change: fn(&mut GetStatusResponse)| {
-        gathered.nodes.iter_mut().filter_map(|node| node.status.as_mut()).for_each(change);
-    };
     type Change = Box<dyn Fn(&mut Gathered)>;
     let faults: Vec<(&[&str], Change)> = vec![
         (&["D31 exposed"], Box::new(|gathered| gathered.credentials[0].key_mode = 0o644)),
@@ -143,28 +143,8 @@ fn each_fault_that_only_the_caller_sees_is_found_and_nothing_else() {
             &["D34 other"],
             Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().cluster_id = vec![8; 16].into()),
         ),
-        (&["D34 twice", "D36 silent"], Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().node_id = 1)),
+        (&["D34 twice"], Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().node_id = 1)),
         (&["D35 skew"], Box::new(|gathered| gathered.nodes[2].answer.as_mut().unwrap().version = "0.2.0".into())),
-        (&["D36 few"], Box::new(move |gathered| status(gathered, |status| drop(status.members.remove(0))))),
-        (
-            &["D36 even"],
-            Box::new(move |gathered| {
-                status(gathered, |status| {
-                    status.members.push(Member { last_contact_ms: Some(40), ..member(4, "moema", "ssd") })
-                })
-            }),
-        ),
-        (&["D36 unknown"], Box::new(|gathered| gathered.nodes.iter_mut().for_each(|node| node.status = None))),
-        (
-            &["D37 one-medium", "D37 one-site"],
-            Box::new(move |gathered| {
-                status(gathered, |status| {
-                    for member in &mut status.members {
-                        (member.site, member.medium) = ("sp".into(), "ssd".into());
-                    }
-                });
-            }),
-        ),
     ];
     for (expected, change) in faults {
         let mut gathered = healthy();

@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// After this wait an off-site copy counts as late. The alert `PlantaoImageCopiesLate` has the same threshold.
+/// After this wait an off-site copy counts as late.
 const OFF_SITE_MS_MAX: u64 = 4 * 3_600_000;
 
 /// The result of uploading one file.

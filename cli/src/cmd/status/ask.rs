@@ -60,7 +60,9 @@ async fn ask_until_settled(cluster: &Cluster) -> Vec<Asked> {
         let is_moving = all.iter().any(|ages| {
             ages.len() != all[0].len() || ages.iter().any(|ms| Duration::from_millis(*ms) < SETTLES_WITHIN)
         });
-        let is_whole = !has_silent(&asked) && answers(&asked).all(|one| one.leader_id != 0);
+        // A node may have answered just before the end of an election, and then it has an alarm that the others lack.
+        let is_whole = !has_silent(&asked) && answers(&asked).any(|one| one.leader_id != 0);
+        let is_moving = is_moving || answers(&asked).any(|one| one.leader_id == 0);
         if !is_moving || !is_whole || Instant::now() >= until {
             return asked;
         }

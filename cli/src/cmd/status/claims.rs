@@ -1,12 +1,10 @@
 //! Shows the health claims that the nodes have evaluated, for `status` and `doctor`.
 
 use super::Status;
-use plantao_message::Text;
 use plantao_proto::admin::v1::GetStatusResponse;
 use plantao_proto::public::v1::Claim;
 use plantao_proto::public::v1::claim::Weight;
-use plantao_text::claims::{self as say, causes};
-use plantao_text::warnings::Kind;
+use plantao_text::claims as say;
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
@@ -41,7 +39,7 @@ impl Status {
 
     pub(crate) fn claims_json(&self) -> Value {
         let json = |claim: &Claim| {
-            let (why, help) = causes::lines(Lang::En, &claim.cause, &claim.values);
+            let (why, help) = (claim.why().english(), claim.help().english());
             let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
             json!({
                 "claim": claim.kind,
@@ -59,31 +57,13 @@ impl Status {
     }
 
     pub(super) fn votes_late(&self, node_id: u64) -> bool {
-        self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == causes::SLOW_DISK.name)
+        self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == "SLOW_DISK")
     }
 
-    pub(crate) fn alarms(&self) -> impl Iterator<Item = &Claim> {
-        self.claims.iter().filter(|claim| claim.weight() == Weight::Alarm)
+    /// A node of version 0.4.0 reports the cause of a claim only in that claim.
+    pub(crate) fn has_alarm(&self) -> bool {
+        self.claims.iter().any(|claim| claim.weight() == Weight::Alarm)
     }
-
-    /// Returns a line with the remedy for each alarm that no warning explains.
-    pub(super) fn unexplained_alarms(&self) -> impl Iterator<Item = Text> {
-        let answers = || self.nodes.iter().filter_map(|node| node.own.as_ref());
-        let is_explained = move |claim: &Claim| {
-            let explains = |own: &GetStatusResponse| {
-                own.warnings.iter().any(|warning| {
-                    Kind::named(&warning.case)
-                        .is_some_and(|kind| kind.explains(&own.node_name, &warning.values, &claim.kind, &claim.subject))
-                })
-            };
-            self.leader.is_none() || self.node(claim.node_id).is_some_and(|node| !node.alive) || answers().any(explains)
-        };
-        self.alarms().filter(move |claim| !is_explained(claim)).map(alarm_line)
-    }
-}
-
-pub(crate) fn alarm_line(claim: &Claim) -> Text {
-    super::warning_line(&claim.subject, "", |lang| causes::lines(lang, &claim.cause, &claim.values))
 }
 
 fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
@@ -99,7 +79,7 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
         count if is_calm && count > NAMES_MAX => say!(lang, "claim-many", count),
         _ => Vec::from_iter(group.iter().map(|claim| claim.subject.as_str())).join(", "),
     };
-    let why = causes::lines(lang, &first.cause, &first.values).0;
+    let why = lang.say(first.why());
     vec![
         format!("{mark} {}", say::title(lang, &first.kind)),
         about,

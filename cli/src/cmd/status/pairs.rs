@@ -4,10 +4,25 @@ use super::{Node, Status, votes};
 use plantao_client::config::KnownNode;
 use plantao_client::topology::Topology;
 use plantao_proto::admin::v1::Link;
-use plantao_text::links::Hub;
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+
+/// A node whose failure would cut others off.
+pub(crate) struct Hub {
+    pub(crate) name: String,
+    /// The nodes that depend on it. `None` if all do.
+    pub(crate) strands: Option<Vec<String>>,
+}
+
+impl Hub {
+    pub(crate) fn told(&self, lang: Lang) -> String {
+        match &self.strands {
+            Some(names) => say!(lang, "link-hub-of-some", name = self.name, others = names.join(", ")),
+            None => say!(lang, "link-hub", name = self.name),
+        }
+    }
+}
 
 /// Two nodes, by name, and their connection.
 pub(crate) struct Pair {
@@ -82,13 +97,6 @@ impl Status {
         hubs.map(|hub| Hub { name: self.name(hub.node), strands: hub.strands.map(names) }).collect()
     }
 
-    /// Describes the relays. Nothing is broken, so this is only advice and does not fail `--check`.
-    pub(super) fn hubs_advice(&self, lang: Lang) -> Vec<String> {
-        let is_cut = self.links.values().any(|link| link.cut);
-        let told = |hub: &Hub| if is_cut { say!(lang, "link-hub-during-cut", name = hub.name) } else { hub.told(lang) };
-        self.hubs().iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
-    }
-
     /// Finds an unreachable relay behind which units may be running unseen, from the context or from a unit that used the relay.
     pub(crate) fn lost_hub(&self, known: &[KnownNode]) -> Option<u64> {
         let is_silent = |id: u64| self.node(id).is_some_and(|node| !node.alive);
@@ -106,6 +114,7 @@ impl Status {
         let voters = self.nodes.iter().filter(|node| votes(node.member.role())).map(id).collect();
         let running = self.nodes.iter().filter(|node| node.alive && !self.is_cut_off(node)).map(id).collect();
         Topology::new(voters, &running, self.links.values())
+            .with_sites(self.nodes.iter().map(|node| (id(node), node.member.site.clone())))
             .with_unfit(self.nodes.iter().filter(|node| node.member.disk_fails).map(id))
     }
 
@@ -113,13 +122,6 @@ impl Status {
     fn is_cut_off(&self, node: &Node) -> bool {
         let mut own = self.links.values().filter(|link| link.from_node_id == node.member.node_id);
         self.is_stranded(node) && !own.any(|link| link.reachable || link.relay_node_id != 0)
-    }
-
-    /// Whether some peer reaches node `id` directly at its address.
-    pub(super) fn is_called(&self, id: u64) -> bool {
-        self.links
-            .values()
-            .any(|link| link.to_node_id == id && link.reachable && !link.reverse && link.relay_node_id == 0)
     }
 
     pub(super) fn name(&self, id: u64) -> String {

@@ -3,7 +3,7 @@
 use super::*;
 use crate::golden::{MOMENT, refused, zone};
 use crate::output::Report;
-use plantao_proto::admin::v1::{LeadPause, LeadPolicy, Warning};
+use plantao_proto::admin::v1::{LeadPause, LeadPolicy, Urgency, warning::Scope};
 use plantao_text::Lang;
 
 fn member(node_id: u64, name: &str, site: &str, role: NodeRole) -> Member {
@@ -70,6 +70,24 @@ fn own(node_id: u64, role: NodeRole, applied_index: u64) -> GetStatusResponse {
     }
 }
 
+/// A fault as a node reports it. `about` is the id of a member, or 0.
+fn fault(code: u32, scope: Scope, about: u64, [what, remedy]: [Text; 2]) -> Warning {
+    let subject = members().into_iter().find(|one| one.node_id == about).map(|one| one.name).unwrap_or_default();
+    Warning {
+        code,
+        id: format!("{code}-{about}"),
+        message: what.english(),
+        help: remedy.english(),
+        what: Some((&what).into()),
+        remedy: Some((&remedy).into()),
+        urgency: Urgency::Today.into(),
+        scope: scope.into(),
+        node_id: about,
+        subject,
+        ..Warning::default()
+    }
+}
+
 fn asked(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<Asked> {
     let asked = answers.into_iter().enumerate().map(|(position, answer)| Asked {
         address: format!("127.0.0.1:720{position}"),
@@ -126,18 +144,20 @@ fn degraded() -> Vec<Asked> {
         help: "free some space\u{1b}[2J".into(),
         ..Default::default()
     }];
+    let silent = [text!("finding-member-silent", name = "cofre"), text!("finding-member-silent.fix", name = "cofre")];
+    leader.warnings.push(fault(2303, Scope::Leader, 3, silent));
     let mut sealed = own(2, NodeRole::Voter, 918_204);
     sealed.unsealed = false;
     sealed.certificate_not_after_ms = MOMENT + 9 * DAY_MS + 1;
-    let ends = "this node's certificate expires in 9 days, and a third of its life or less is left";
-    let help = "renew it on the computer that has the CA: plantao pki renew --nodes";
-    sealed.warnings = vec![Warning {
-        code: 2301,
-        message: ends.into(),
-        help: help.into(),
-        case: "CERTIFICATE_ENDS".into(),
-        values: vec!["9".into()],
-    }];
+    sealed.warnings = vec![
+        fault(2001, Scope::Unspecified, 2, [text!("finding-sealed"), text!("finding-sealed.fix")]),
+        fault(
+            2301,
+            Scope::Unspecified,
+            2,
+            [text!("finding-certificate-ends", days = 9), text!("finding-certificate-ends.fix")],
+        ),
+    ];
     asked(vec![Ok(leader), Ok(sealed), Err(&refused())])
 }
 
@@ -156,8 +176,9 @@ fn cut() -> Vec<Asked> {
             ..Link::default()
         };
         own.links = pairs.into_iter().map(link).collect();
-        let message = "told in the reader's language instead".into();
-        own.warnings = vec![Warning { code: LINK_CUT.code, message, ..Default::default() }];
+        let what = text!("finding-link-cut", from = "centro", to = "jardins", seconds = 42, hubs = "cofre");
+        let remedy = text!("finding-link-cut.fix", caller = "centro", command = "nc -vz 10.0.0.2 7001");
+        own.warnings = vec![fault(2305, Scope::Anyone, 0, [what, remedy])];
     }
     let leader = asked[0].answer.as_mut().unwrap();
     leader.members[1].last_contact_ms = Some(42_000);
@@ -212,25 +233,16 @@ fn the_plan_of_a_membership_change_counts_spares_as_the_status_does() {
 fn node_that_the_leader_hears_is_not_reported_as_silent() {
     let mut asked = healthy();
     asked[2].answer = Err("timed out".into());
-    let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
+    let told = Status::merge(&asked).unwrap().warnings();
     assert!(matches!(&told[..], [only] if only.english().contains("does not answer this computer")), "{told:?}");
 }
 
 #[test]
 fn silent_nodes_are_not_listed_again_by_their_addresses() {
     let asked = asked(vec![Err(&refused()), Ok(own(2, NodeRole::Candidate, 918_204)), Err(&refused())]);
-    let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
+    let told = Status::merge(&asked).unwrap().warnings();
     let silent = Vec::from_iter(told.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
     assert!(matches!(&silent[..], [one, other] if one.contains("centro") && other.contains("cofre")), "{silent:?}");
-}
-
-#[test]
-fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
-    let mut asked = cut();
-    let links = asked.iter_mut().flat_map(|one| &mut one.answer.as_mut().unwrap().links);
-    links.filter(|link| link.to_node_id == 2).for_each(|link| link.reverse = true);
-    let told = Status::merge(&asked).unwrap().cut_links(&|_| String::new());
-    assert!(matches!(&told[..], [link] if link.english().ends_with("nc -vz 10.0.0.1 7001")), "{told:?}");
 }
 
 // `resume` and `switchover` need a leader, and no node is down, so the usual remedies do not apply.
@@ -246,7 +258,7 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
         change(&mut own);
         let [jardins, cofre] = own;
         let status = Status::merge(&asked(vec![Err(&refused()), Ok(jardins), Ok(cofre)])).unwrap();
-        Lang::En.say(&status.warnings(&|_| String::new())[0])
+        Lang::En.say(&status.warnings()[0])
     };
     assert!(told(&|_| {}).contains("plantao failover --to jardins"), "{}", told(&|_| {}));
     let longer = told(&|own| own[1].last_log_index += 1);
@@ -257,24 +269,6 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
     assert!(drained.contains("--to cofre"), "{drained}");
     let over = told(&|own| own.iter_mut().for_each(|one| one.lead = None));
     assert!(!over.contains("failover"), "{over}");
-}
-
-// A lost port forwarding or a firewall rule cuts one direction, and the warning must say which.
-#[test]
-fn cut_link_is_reported_once_with_its_direction() {
-    let told = |asked: &[Asked]| {
-        let cut = Status::merge(asked).unwrap().cut_links(&|at| (MOMENT - at).to_string());
-        cut.iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>()
-    };
-    let mut asked = cut();
-    let [both] = told(&asked).try_into().unwrap();
-    assert!(both.contains("centro (leader) ⇄ jardins") && both.contains("42000"), "{both}");
-    // The node reports that its own calls succeed again, and its own report wins.
-    let jardins = asked[1].answer.as_mut().unwrap();
-    jardins.links[2] = Link { reachable: true, cut: false, ..jardins.links[2] };
-    let [one] = told(&asked).try_into().unwrap();
-    assert!(one.contains("centro (leader) → jardins"), "{one}");
-    assert_eq!(told(&healthy()), Vec::<String>::new());
 }
 
 #[test]
@@ -291,25 +285,8 @@ fn deposed_leader_is_ignored() {
     assert!(status.find("moema").is_none());
 }
 
-// Scripts and people on duty decide by the lag in seconds, the clock offsets, and whose view the status shows.
 #[test]
-fn lag_and_clock_offset_are_reported_only_above_their_thresholds() {
-    let told = |change: &dyn Fn(&mut GetStatusResponse)| {
-        let mut asked = healthy();
-        change(asked[0].answer.as_mut().unwrap());
-        let status = Status::merge(&asked).unwrap();
-        status.warnings(&|_| String::new()).len()
-    };
-    assert_eq!(told(&|_| {}), 0);
-    assert_eq!(told(&|leader| leader.members[1].behind_ms = Some(29_000)), 0);
-    assert_eq!(told(&|leader| leader.members[1].behind_ms = Some(31_000)), 1);
-    let clock = |offset, uncertainty| {
-        told(&move |leader| {
-            leader.members[1].clock_offset_ms = Some(offset);
-            leader.members[1].clock_uncertainty_ms = Some(uncertainty);
-        })
-    };
-    assert_eq!((clock(-1_500, 100), clock(-1_500, 600)), (1, 0), "a slow line is no wrong clock");
+fn a_stale_status_says_whose_view_it_is() {
     let mut status = Status::merge(&healthy()).unwrap();
     assert_eq!(status.view_told(), None);
     status.stale = true;
@@ -327,7 +304,7 @@ fn voter_without_evidence_of_storing_is_no_spare_even_without_a_warning() {
         age_ms: 900,
         ..Default::default()
     };
-    let stuck = Claim { state: 2, weight: 1, cause: "NOT_CURRENT".into(), ..claim(3, "cofre") };
+    let stuck = Claim { state: 2, weight: 1, what: Some((&text!("finding-not-current")).into()), ..claim(3, "cofre") };
     for own in asked.iter_mut().flat_map(|one| &mut one.answer) {
         own.claims = vec![claim(1, "centro"), claim(2, "jardins"), stuck.clone()];
         own.members[2].lacks_evidence = true;
@@ -355,12 +332,4 @@ fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
         Status::merge(&asked(Vec::from([1, 2, 3].map(answer)))).unwrap().spare()
     };
     assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
-}
-
-#[test]
-fn listener_test_command_accepts_only_a_plain_address() {
-    assert_eq!(super::listener_test("[fd00::2]:7402"), "nc -vz fd00::2 7402");
-    for bad in ["", "10.0.0.2", "x;reboot:1", "$(reboot):1", "x:1 2"] {
-        assert_eq!(super::listener_test(bad), "plantao status -o wide", "{bad}");
-    }
 }

@@ -1,6 +1,6 @@
 //! A status as a table and as JSON. The parent module decides the content.
 
-use super::{BEHIND_ENTRIES, Node, Status};
+use super::{Node, Status};
 use crate::cmd::{door, lock};
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, label_beside};
@@ -20,7 +20,7 @@ pub(crate) struct View<'a> {
 
 impl Status {
     pub(crate) fn view(&self, view: &View<'_>) -> Report {
-        let warnings = self.warnings(&|at| view.zone.second(at, view.lang));
+        let warnings = self.warnings();
         let word = match self.exit() {
             // Nothing is broken, so `--check` passes. Scripts use `--check` to wait for their first node.
             Exit::Done if self.spare() == Some(0) => Phrase("fragile"),
@@ -56,7 +56,6 @@ impl Status {
         let footer = std::iter::once(view.lang.say(&situation))
             .chain(self.claims_table(view.lang))
             .chain(said.map(|say| view.lang.say(say)))
-            .chain(self.hubs_advice(view.lang))
             .chain(staff)
             .chain(locks)
             .collect();
@@ -91,7 +90,6 @@ impl Status {
     }
 
     fn head(&self, word: Phrase) -> Map<String, Value> {
-        let moment = |at| when::rfc3339(at).unwrap_or_default();
         let situation = match word {
             Phrase("ok") => "ok",
             Phrase("electing") => "electing",
@@ -125,7 +123,7 @@ impl Status {
             "lead": self.lead(),
             "door": self.door.as_ref().map(door::json),
             "links": self.links.values().map(|link| self.link(link)).collect::<Vec<_>>(),
-            "warnings": self.warnings(&moment).iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>(),
+            "warnings": self.warnings().iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>(),
         });
         match value {
             Value::Object(map) => map,
@@ -222,7 +220,7 @@ impl Node {
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Phrase("state-sealed"), Tone::Warn),
             _ if status.leader.is_none() || status.is_stranded(self) => (Phrase("state-no-leader"), Tone::Bad),
-            _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Phrase("state-behind"), Tone::Warn),
+            _ if status.is_behind(self.member.node_id) => (Phrase("state-behind"), Tone::Warn),
             _ if self.member.lacks_evidence => (Phrase("state-unproved"), Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Phrase("state-active"), Tone::Good),
             _ => (Phrase("state-up-to-date"), Tone::Good),

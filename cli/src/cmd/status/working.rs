@@ -1,12 +1,15 @@
 //! Whether the clinic, or one node, can work.
 
-use super::{BEHIND_ENTRIES, Node, Status};
-use plantao_proto::admin::v1::{GetStatusResponse, Member, Warning};
-use plantao_text::warnings::{DISKS_STOP_WRITES, LEVEL_NOT_SERVED, WRITES_STALL};
+use super::Status;
+use plantao_message::code;
+use plantao_proto::admin::v1::{GetStatusResponse, Member, Urgency, Warning};
+
+/// A node has caught up once it lacks no more entries than a working follower may at any moment.
+const CAUGHT_UP_ENTRIES: u64 = 200;
 
 /// The warning of a node that does not serve the format level of its data.
 pub(crate) fn unserved(own: &GetStatusResponse) -> Option<&Warning> {
-    own.warnings.iter().find(|warning| warning.code == LEVEL_NOT_SERVED.code)
+    own.warnings.iter().find(|warning| warning.code == code::LEVEL_NOT_SERVED)
 }
 
 impl Status {
@@ -26,7 +29,7 @@ impl Status {
             is_ready
                 && !node.member.disk_fails
                 && !self.is_stranded(node)
-                && node.lag.is_some_and(|lag| lag <= BEHIND_ENTRIES)
+                && node.lag.is_some_and(|lag| lag <= CAUGHT_UP_ENTRIES)
         })
     }
 
@@ -35,23 +38,16 @@ impl Status {
         self.is_working(id) && self.node(id).is_some_and(|node| !node.member.lacks_evidence)
     }
 
-    /// Whether no node can write patient data, even if there is a leader.
+    /// Whether the clinic or one of its units cannot work, even if there is a leader.
     pub(super) fn has_stopped(&self) -> bool {
-        let opens = |node: &Node| {
-            node.member.keyed
-                && node.alive
-                && node.own.as_ref().is_none_or(|own| own.unsealed && unserved(own).is_none())
-        };
-        self.writes_stop() || !self.nodes.iter().any(opens)
+        self.faults.iter().any(|fault| fault.urgency() == Urgency::Stopped)
     }
 
     pub(super) fn writes_stop(&self) -> bool {
-        let mut warnings = self.nodes.iter().filter_map(|node| node.own.as_ref()).flat_map(|own| &own.warnings);
-        warnings.any(|warning| [DISKS_STOP_WRITES.code, WRITES_STALL.code].contains(&warning.code))
+        self.faults.iter().any(|fault| [code::DISKS_FULL, code::WRITES_STALL].contains(&fault.code))
     }
 
-    /// Whether an operator has accepted the risk with this id.
-    pub(super) fn accepts(&self, risk: &String) -> bool {
-        self.nodes.iter().filter_map(|node| node.own.as_ref()).any(|own| own.accepted_risks.contains(risk))
+    pub(super) fn is_behind(&self, id: u64) -> bool {
+        self.faults.iter().any(|fault| (fault.code, fault.node_id) == (code::MEMBER_BEHIND, id))
     }
 }

@@ -1,4 +1,5 @@
-//! Lets an operator restart the node and the web app, and read their logs, remotely (docs/decisions/application.md).
+//! Lets an operator or systemd restart the node and the web app, and an operator read their logs (docs/decisions/application.md).
 
 pub mod program;
 pub mod recent_log;
+pub mod watchdog;

@@ -3,6 +3,7 @@
 use super::storage::run_deferred_checks;
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
+use futures_util::FutureExt as _;
 use plantao_client_core::identity::Identity;
 use plantao_node_data::images::deliver_files;
 use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
@@ -52,7 +53,10 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
     if !plantao_client_core::work::is_inline() {
         let (probe, consensus, names) = (core.data.disk_probe(), core.consensus.clone(), core.data.names());
         tasks.supervise(Task::DiskProbe, move || probe_disk(probe.clone(), consensus.clone()));
-        tasks.supervise(Task::Names, move || names::keep(names.clone()));
+        let (data, members) = (core.data.clone(), core.consensus.clone());
+        tasks.supervise(Task::Names, move || {
+            futures_util::future::join(names::keep(names.clone()), seeds::keep(data.clone(), members.clone())).map(drop)
+        });
     }
     let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
     tasks.supervise(Task::Tls, move || Arc::clone(&tls).run(interval));

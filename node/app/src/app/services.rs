@@ -32,15 +32,16 @@ use plantao_node_services::leases::Leases;
 use plantao_node_services::lock::{Locks, Parts as LockParts};
 use plantao_node_services::monitoring::claims::{Claims, Parts as ClaimParts};
 use plantao_node_services::monitoring::deadlines::Deadlines;
+use plantao_node_services::monitoring::findings::{Findings, Parts as FindingParts, Setup, Survey};
 use plantao_node_services::monitoring::health::{
-    EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events,
+    EventRing, HealthServices, Parts as HealthParts, Timeline, watch_events,
 };
 use plantao_node_services::monitoring::mail_check::MailCheck;
 use plantao_node_services::monitoring::notices::Notices;
 use plantao_node_services::monitoring::outages::Outages;
 use plantao_node_services::monitoring::pages::Pages;
 use plantao_node_services::monitoring::protection::Protection;
-use plantao_node_services::monitoring::todo::{Findings, Todo};
+use plantao_node_services::monitoring::todo::{Collector, Todo};
 use plantao_node_services::processes::Processes;
 use plantao_node_services::survivor::QuorumRecoverer;
 use plantao_node_services::tasks::Task;
@@ -84,11 +85,21 @@ impl App {
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let pages = Pages::load(self.core.data.pages(), config.notices.page_silence);
         let door = self.keep_door(doorway, outages.clone(), pages.clone());
-        let claims = self.keep_claims(config, outages.clone(), pages.clone(), door.clone());
+        let survey = Survey::new(Setup::of(config, self.addresses.peer), self.core.consensus.clone());
+        let claims = self.keep_claims(config, outages.clone(), pages.clone(), door.clone(), survey.clone());
         let locks = self.keep_locks(config, outages.clone(), pages.clone());
         let about = self.about(started, pages, door.clone(), locks.clone(), claims);
+        let findings = Findings::new(FindingParts {
+            requests: self.requests.clone(),
+            about: about.clone(),
+            keeper: self.keeper.clone(),
+            outages: outages.clone(),
+            survey,
+            has_explanations: config.notices.explanations,
+        });
+        let todo = self.todo(config, &about, findings, outages.clone());
         let notices =
-            self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, about)?;
+            self.serve_admin(survivors, join.clone(), certificates.clone(), (todo, outages.clone()), config, about)?;
         let public = self.serve_public(config, health, &notices, certificates, door)?;
         let parts =
             (self.core.consensus.clone(), outages.clone(), Arc::clone(&self.core.tls), self.core.data.time_floor());
@@ -99,9 +110,9 @@ impl App {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         self.tasks.supervise(Task::TimeOfDay, move || time_of_day::keep(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
-        let findings = notices.todo.findings.clone();
+        let collector = notices.todo.collector.clone();
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
-        self.serve_peer(public, join, locks, findings);
+        self.serve_peer(public, join, locks, collector);
         Ok(())
     }
 
@@ -152,7 +163,8 @@ impl App {
         locks
     }
 
-    fn keep_claims(&mut self, config: &Config, outages: Outages, pages: Pages, door: Door) -> Claims {
+    fn keep_claims(&mut self, config: &Config, outages: Outages, pages: Pages, door: Door, survey: Survey) -> Claims {
+        let keys = survey.clone();
         let claims = Claims::new(ClaimParts {
             requests: self.requests.clone(),
             outages,
@@ -163,12 +175,13 @@ impl App {
             mail: MailCheck::load(self.core.data.mail_check()),
             door,
             after: config.notices.after,
-            has_explanations: config.notices.explanations,
+            has_keys_in_memory: Box::new(move || keys.has_keys_in_memory()),
         });
         // Nobody reads the claims of a simulated node.
         if !plantao_client_core::work::is_inline() {
             let claims = claims.clone();
             self.tasks.supervise(Task::Claims, move || claims.clone().run());
+            self.tasks.supervise(Task::Survey, move || survey.clone().run());
         }
         claims
     }
@@ -245,7 +258,7 @@ impl App {
             routes
                 .clone()
                 .with(public::condition(direct))
-                .with(public::page_process(notices.todo.findings.processes.clone()))
+                .with(public::page_process(notices.todo.collector.processes.clone()))
                 .with(public::door_page(door)),
         );
         let relay = self.find_stand_in();
@@ -273,21 +286,14 @@ impl App {
         survivors: QuorumRecoverer,
         join: JoinServer,
         certificates: CertificateServices,
-        outages: Outages,
+        (todo, outages): (Todo, Outages),
         config: &Config,
         about: About,
     ) -> anyhow::Result<Notices> {
         let door = about.door.clone();
-        let timeline = Timeline::default();
-        let services = AdminServices::new(
-            self.requests.clone(),
-            about.clone(),
-            self.core.entropy.clone(),
-            self.keeper.clone(),
-            timeline.clone(),
-        );
-        let health = self.watch_health(&about, &services, config, timeline);
-        let todo = self.todo(config, &about, services.clone(), health.clone(), outages.clone());
+        let (timeline, findings) = (Timeline::default(), &todo.collector.findings);
+        let services = AdminServices::new(findings.clone(), self.core.entropy.clone(), timeline.clone());
+        let health = self.watch_health(findings.clone(), timeline);
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
@@ -295,7 +301,6 @@ impl App {
             pages: about.pages.clone(),
             locks: about.locks.clone(),
             claims: about.claims.clone(),
-            warnings: Arc::clone(&todo.findings.warnings),
             todo: todo.clone(),
             zone: config.links.zone.clone(),
             after: config.notices.after,
@@ -334,7 +339,7 @@ impl App {
             .with(admin::door(door))
             .with(public::lock(notices.locks.clone()))
             .with(admin::notice(notices.clone()))
-            .with(admin::process(todo.findings.processes.clone()))
+            .with(admin::process(todo.collector.processes.clone()))
             .with(admin::todo(todo))
             .with(admin::outbox(outbox))
             .with(admin::proof(proofs))
@@ -349,60 +354,37 @@ impl App {
         Ok(notices)
     }
 
-    fn todo(
-        &self,
-        config: &Config,
-        about: &About,
-        status: AdminServices,
-        health: HealthServices,
-        outages: Outages,
-    ) -> Todo {
-        let findings = Findings {
-            consensus: self.core.consensus.clone(),
+    fn todo(&self, config: &Config, about: &About, findings: Findings, outages: Outages) -> Todo {
+        let collector = Collector {
             us: self.core.affiliation(),
             gate: self.gate(),
             channels: self.core.channels.clone(),
-            warnings: Arc::new(move || status.current_warnings()),
-            health: Arc::new(health),
-            claims: about.claims.clone(),
-            started: std::time::Instant::now(),
+            findings,
             processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
         };
         let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
         let (requests, zone) = (self.requests.clone(), config.links.zone.clone());
-        let deadlines =
-            Deadlines { requests: requests.clone(), outages: outages.clone(), locks: about.locks.clone(), zone };
-        Todo { requests, deadlines, protection, outages, findings, door: about.door.clone() }
+        let todo = Todo::new(protection, collector, Deadlines { requests, outages, locks: about.locks.clone(), zone });
+        if let Some(metrics) = &self.metrics {
+            let todo = todo.clone();
+            metrics.add_cluster(Box::new(move || Box::pin(todo.clone().scrape())));
+        }
+        todo
     }
 
     /// Starts the task that records this node's events, and returns the health services that report them.
-    fn watch_health(
-        &mut self,
-        about: &About,
-        services: &AdminServices,
-        config: &Config,
-        timeline: Timeline,
-    ) -> HealthServices {
+    fn watch_health(&mut self, findings: Findings, timeline: Timeline) -> HealthServices {
         let ring = EventRing::new(self.core.clock.now().millis());
-        let (requests, keeper, services) = (self.requests.clone(), self.keeper.clone(), services.clone());
-        let warnings = Arc::new(move || services.without_muted(services.current_warnings()));
-        let parts = (requests.clone(), about.clone(), keeper.clone(), warnings, timeline, ring.clone());
+        let parts = (findings.clone(), timeline, ring.clone());
         self.tasks.supervise(Task::Events, move || {
-            let (requests, about, keeper, warnings, timeline, ring) = parts.clone();
-            watch_events(requests, about, keeper, warnings, timeline, ring)
+            let (findings, timeline, ring) = parts.clone();
+            watch_events(findings, timeline, ring)
         });
-        HealthServices::new(HealthParts {
-            requests,
-            about: about.clone(),
-            keeper,
-            setup: Setup::of(config, self.addresses.peer),
-            ring,
-            request_counts: self.request_counts.clone(),
-            stopping: self.stopping.clone(),
-        })
+        let (request_counts, stopping) = (self.request_counts.clone(), self.stopping.clone());
+        HealthServices::new(HealthParts { findings, ring, request_counts, stopping })
     }
 
-    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, findings: Findings) {
+    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, collector: Collector) {
         let gate = self.gate();
         let succession = self.core.succession.clone();
         let raft = PeerRaftService::new(
@@ -426,7 +408,7 @@ impl App {
             .with(peer::forward(forward))
             .with(peer::chunk(chunks).request_bytes_max(limit))
             .with(peer::evidence(evidence))
-            .with(peer::finding(findings))
+            .with(peer::finding(collector))
             .with(peer::archive(archive))
             .with(peer::keeper(locks).request_bytes_max(Locks::REQUEST_BYTES_MAX))
             .with(peer::join(join));

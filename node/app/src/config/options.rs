@@ -3,7 +3,7 @@
 use super::Config;
 use plantao_node_data::archive::ArchiverOptions;
 use plantao_node_data::drill::DrillOptions;
-use plantao_node_services::monitoring::health::Setup;
+use plantao_node_services::monitoring::findings::Setup;
 
 impl From<&Config> for ArchiverOptions {
     fn from(config: &Config) -> Self {

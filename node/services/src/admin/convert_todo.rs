@@ -18,7 +18,7 @@ impl rpc::admin::TodoService for Todo {
         let inventory = changes::inventory(&self.requests).map_err(|error| status(&error))?;
         Ok(Response::new(v1::ListTodoResponse {
             inventory,
-            items: self.items(lang).await.map_err(|error| status(&error))?,
+            items: self.items(lang).await.map_err(|error| status(&error))?.into_iter().map(|item| item.wire).collect(),
         }))
     }
 

@@ -5,7 +5,7 @@ use super::{caller, refuse};
 use crate::monitoring::links;
 use crate::monitoring::outages::Outages;
 use crate::monitoring::pages::Pages;
-use crate::monitoring::todo::Todo;
+use crate::monitoring::todo::{Reader, Todo};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::DiskFault;
@@ -53,7 +53,7 @@ impl rpc::public::ConditionService for ConditionServices {
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
-            outbox.cause = links::cause_of_outage(consensus, self.todo.findings.claims.mail().has_line());
+            outbox.cause = links::cause_of_outage(consensus, self.todo.collector.about().claims.mail().has_line());
         }
         let access = super::people::convert::condition(self.requests.view()).map_err(refuse)?;
         Ok(Response::new(v1::GetConditionResponse {
@@ -105,7 +105,9 @@ impl rpc::public::ConditionService for ConditionServices {
         caller(&request)?.check_is_page().map_err(refuse)?;
         let Some(pages) = &self.pages else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
         pages.note_address(request.into_inner());
-        Ok(Response::new(v1::ReportAddressResponse { claims: self.todo.findings.claims.own().map_err(refuse)? }))
+        Ok(Response::new(v1::ReportAddressResponse {
+            claims: self.todo.collector.about().claims.own().map_err(refuse)?,
+        }))
     }
 
     async fn get_protection(
@@ -116,7 +118,7 @@ impl rpc::public::ConditionService for ConditionServices {
         if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(refuse)?.role) {
             return Err(refuse(Error::Denied));
         }
-        let report = self.todo.report(self.todo.protection.recent()).await.map_err(refuse)?;
+        let report = self.todo.report(Reader::Owner, self.todo.protection.recent()).await.map_err(refuse)?;
         Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(refuse)?))
     }
 }

@@ -2,9 +2,10 @@
 
 use super::convert::Checked;
 use crate::monitoring::backups::Backup;
+use crate::monitoring::claims::causes;
 use crate::monitoring::links;
 use crate::monitoring::outages::{Condition, earlier};
-use crate::monitoring::todo::{Heard, OwnersReport, Todo, for_owner};
+use crate::monitoring::todo::{Heard, Item, Report, Todo};
 use plantao_domain::archive::{CopyKind, restored_at};
 use plantao_domain::notices::{Outage, stoppages};
 use plantao_domain::upgrade::{LEVEL_4, reached_at};
@@ -14,14 +15,14 @@ use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::{TodoItem, Urgency};
 use plantao_proto::public::v1::protection_place::{self as place, State};
 use plantao_proto::public::v1::{self, ProtectionUrgency};
-use plantao_text::claims::{Claim, causes};
+use plantao_text::claims::Claim;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A peer's silence that this node noticed within this time of its own start may have begun much earlier.
 const NOTICED_AT_START: Duration = Duration::from_secs(10);
 
-pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetProtectionResponse> {
+pub(super) fn protection(todo: &Todo, report: &Report) -> Checked<v1::GetProtectionResponse> {
     let (consensus, facts) = (todo.requests.consensus(), &report.facts);
     let (now, known) = (consensus.time(), links::known(consensus, &consensus.status()));
     let backups = Backup::all(todo.requests.view(), now)?;
@@ -35,7 +36,7 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
     Ok(v1::GetProtectionResponse {
         lines: lines.collect(),
         todo: report.items.iter().map(item).collect(),
-        stopped: report.items.iter().any(|item| matches!(item.urgency(), Urgency::Stopped | Urgency::Unconfirmed)),
+        stopped: report.has_stopped(),
         places: places(todo, report, &known, now)?,
         links: pairs(&known),
         backups: backups.iter().map(|one| backup(one, &backups)).collect(),
@@ -55,27 +56,39 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
     })
 }
 
-fn item(item: &TodoItem) -> v1::ProtectionLine {
-    let urgency = match item.urgency() {
-        _ if item.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
+fn item(item: &Item) -> v1::ProtectionLine {
+    let urgency = match item.wire.urgency() {
+        _ if item.wire.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
         Urgency::Stopped | Urgency::Unconfirmed => ProtectionUrgency::Stopped,
         Urgency::Today | Urgency::Unspecified => ProtectionUrgency::Today,
         Urgency::Soon => ProtectionUrgency::Soon,
         Urgency::Risk => ProtectionUrgency::Risk,
+        Urgency::Limit => ProtectionUrgency::Limit,
     };
-    let ((topic, answer), TodoItem { id, code, nodes, remedy, accepted_because: detail, .. }) =
-        (for_owner(item), item.clone());
-    let advice = if detail.is_empty() { remedy } else { String::new() };
-    v1::ProtectionLine { topic, answer, detail, advice, id, code, nodes, urgency: urgency.into() }
+    let ((topic, answer), task) = (item.for_owner(), item.kind.task);
+    let TodoItem { id, code, nodes, remedy, accepted_because: detail, .. } = item.wire.clone();
+    let (button, link) = task.button.unwrap_or_default();
+    v1::ProtectionLine {
+        advice: if detail.is_empty() { remedy } else { String::new() },
+        urgency: urgency.into(),
+        title: task.title.to_owned(),
+        step: task.step.to_owned(),
+        button: button.to_owned(),
+        link: link.to_owned(),
+        topic,
+        answer,
+        detail,
+        id,
+        code,
+        nodes,
+    }
 }
 
-fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) -> Checked<Vec<v1::ProtectionPlace>> {
+fn places(todo: &Todo, report: &Report, known: &[Link], now: ClusterTime) -> Checked<Vec<v1::ProtectionPlace>> {
     let (view, consensus, condition) = (todo.requests.view(), todo.requests.consensus(), todo.outages.condition());
     let (status, policy) = (consensus.status(), todo.requests.lead_policy()?);
-    let (topology, leader) = (
-        links::topology(consensus, &status, known).with_unfit(todo.findings.claims.unproved(&status)?),
-        status.leader.filter(|_| condition.is_confirmed),
-    );
+    let (topology, leader) =
+        (todo.collector.about().claims.topology(&status, known)?, status.leader.filter(|_| condition.is_confirmed));
     let has_successor = leader.is_some_and(|leader| topology.survives(leader)) && !policy.is_paused(now);
     let outages = rows::outages(view, todo.protection.recent().start)?;
     let switched_off = stoppages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
@@ -86,7 +99,7 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
         let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
         let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
         let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
-        let is_seen_whole = |link: &&Link| link.lasting + NOTICED_AT_START < todo.findings.started.elapsed();
+        let is_seen_whole = |link: &&Link| link.lasting + NOTICED_AT_START < todo.collector.about().started.elapsed();
         let since = match state {
             State::Works => None,
             State::CutOff if node.0 == status.node => condition.confirmed_at,
@@ -129,7 +142,11 @@ fn state(saves: &v1::Claim, own: Condition) -> State {
         v1::claim::State::Unspecified => State::Unspecified,
         v1::claim::State::Holds if own.is_confirmed => State::Works,
         v1::claim::State::Holds => State::CutOff,
-        _ if saves.cause == causes::SILENT.name => State::Silent,
+        _ if [causes::MEMBER_SILENT.name, causes::CANNOT_RUN.name, causes::HUB_STOOD_IN.name]
+            .contains(&saves.cause.as_str()) =>
+        {
+            State::Silent
+        }
         _ if [causes::NO_MAJORITY.name, causes::PROVISIONAL.name].contains(&saves.cause.as_str()) => State::CutOff,
         v1::claim::State::Fails => State::Unfit,
     }

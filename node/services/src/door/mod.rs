@@ -20,7 +20,7 @@ mod offers;
 mod opening;
 mod origin;
 mod own_page;
-mod readiness;
+pub(crate) mod readiness;
 mod renewal;
 mod upkeep;
 

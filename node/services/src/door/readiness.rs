@@ -1,21 +1,52 @@
-//! Decides whether each unit's staff could keep working without its server, and warns about an open gateway. `status`, `doctor`,
+//! Decides whether each unit's staff could keep working without its server, and checks an open gateway. `status`, `doctor`,
 //! *Proteção* and *Posso atender?* all use this module.
 
 use super::Door;
 use super::upkeep::Fault;
+use crate::monitoring::finding::{Finding, kinds};
 use crate::monitoring::links;
 use crate::monitoring::signs::Sign;
-use crate::monitoring::warnings::Raised;
 use plantao_domain::door::BrowserStatus;
 use plantao_domain::door::devices::{Device, devices};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
-use plantao_text::warnings as table;
 use std::time::Duration;
 
 const DAY_MS: i64 = 86_400_000;
 /// A certificate that expires within this time gets a warning, unless its lifetime is so short that renewal is not due yet.
 const EXPIRY_WARNING_MS: i64 = 14 * DAY_MS;
+
+kinds! {
+    DOOR_UNREACHED(address): Fault(Today) => {
+        code: code::GATEWAY_UNREACHED, claim: Some(GoesOn), mail: Sent, task: tasks::DOOR,
+    };
+    DOOR_FOREIGN(name): Fault(Today) => {
+        code: code::GATEWAY_FOREIGN, claim: Some(GoesOn), mail: Sent, task: tasks::DOOR,
+    };
+    DOOR_LACKS_CAA(name): Fault(Today) => { code: code::GATEWAY_LACKS_CAA, mail: Sent, task: tasks::DOOR };
+    DOOR_PORT_TAKEN(port, why): Fault(Today) => {
+        code: code::GATEWAY_PORT_TAKEN, claim: Some(GoesOn), mail: Sent, task: tasks::DOOR,
+    };
+    DOOR_CERTIFICATE_ENDS(days): Fault(Today) => {
+        code: code::GATEWAY_CERTIFICATE_ENDS, claim: Some(GoesOn), scope: Leader,
+        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::CERTIFICATES,
+    };
+    DOOR_CERTIFICATE_EXPIRED(): Fault(Today) => {
+        code: code::GATEWAY_CERTIFICATE_ENDS, claim: Some(GoesOn), scope: Leader,
+        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::CERTIFICATES,
+    };
+    DOOR_KEY_EXPOSED(): Fault(Today) => {
+        code: code::GATEWAY_KEY_EXPOSED, scope: Leader,
+        checksum_of: "acomputerfrombeforethekeyrotationhasthedoor'skey", mail: Sent, task: tasks::DOOR,
+    };
+    BROWSERS_SUSPENDED(count): Fault(Today) => {
+        code: code::BROWSERS_SUSPENDED, claim: Some(GoesOn), scope: Leader,
+        checksum_of: "browsersofaremovedorblockednodethatcannotusethedoor:", mail: Sent, task: tasks::BROWSERS,
+    };
+    STAFF_GO_ON(): Fine => { check: "D38 ok", scope: Leader };
+    STAFF_LACK(key): Effect => { check: "D38 {key}", scope: Leader };
+    STAFF_UNPROVED(key): Unknown => { check: "D38 unproved", scope: Leader };
+}
 
 /// A missing requirement for failover to the gateway. The variants are in the order in which an operator should fix them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -122,8 +153,21 @@ impl Door {
         Ok(units.iter().map(|one| of(one.id, &one.member.name)).collect())
     }
 
-    /// Adds the gateway's warnings. A closed gateway has none.
-    pub(crate) fn warnings(&self, status: &Status, raised: &mut Raised) {
+    /// Returns for each unit whether its staff could go on. A closed gateway is a limit of the claim, and has no such results.
+    pub(crate) fn check_staff(&self) -> Result<Vec<Finding>, Error> {
+        let result = |unit: Readiness| {
+            let finding = match unit.lack {
+                None => STAFF_GO_ON.with([]),
+                Some(lack @ Lack::Evidence) => STAFF_UNPROVED.with([&lack.case()]),
+                Some(lack) => STAFF_LACK.with([&lack.case()]),
+            };
+            finding.about(unit.node, &unit.name)
+        };
+        Ok(self.readiness()?.into_iter().filter(|_| self.open().is_some()).map(result).collect())
+    }
+
+    /// Checks an open gateway.
+    pub(crate) fn check(&self, status: &Status, found: &mut Vec<Finding>) {
         let Some(open) = self.open() else { return };
         let (row, name) = (&open.row, &open.row.name);
         let (fault, unbound) = {
@@ -132,17 +176,15 @@ impl Door {
         };
         match fault {
             None => {}
-            Some(Fault::Unreachable) => {
-                raised.add(table::DOOR_UNREACHED.with([&format!("{name}:{}", row.ports.pages)]))
-            }
-            Some(Fault::ForeignCertificate) => raised.add(table::DOOR_FOREIGN.with([name])),
-            Some(Fault::NoCaaRecord) => raised.add(table::DOOR_LACKS_CAA.with([name])),
+            Some(Fault::Unreachable) => found.push(DOOR_UNREACHED.with([&format!("{name}:{}", row.ports.pages)])),
+            Some(Fault::ForeignCertificate) => found.push(DOOR_FOREIGN.with([name])),
+            Some(Fault::NoCaaRecord) => found.push(DOOR_LACKS_CAA.with([name])),
         }
         for (port, why) in unbound {
-            raised.add(table::DOOR_PORT_TAKEN.with([&port, &why]));
+            found.push(DOOR_PORT_TAKEN.with([&port, &why]));
         }
         if status.leads() {
-            self.warn_of_network(&open.row, raised);
+            self.check_for_cluster(&open.row, found);
         }
     }
 
@@ -153,24 +195,24 @@ impl Door {
         plantao_domain::rows::first_unexposed_epoch(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
-    fn warn_of_network(&self, row: &plantao_domain::door::Door, raised: &mut Raised) {
+    fn check_for_cluster(&self, row: &plantao_domain::door::Door, found: &mut Vec<Finding>) {
         let now_ms = self.requests().consensus().clock_time().millis();
         let (left_ms, life_ms) =
             row.validity.map_or((0, 0), |(from, end)| (end.millis() - now_ms, end.millis() - from.millis()));
         if left_ms < 0 {
-            raised.add(table::DOOR_CERTIFICATE_EXPIRED.with([]));
+            found.push(DOOR_CERTIFICATE_EXPIRED.with([]));
         } else if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
             let days = left_ms / DAY_MS;
-            raised.add(table::DOOR_CERTIFICATE_ENDS.with([&days]));
+            found.push(DOOR_CERTIFICATE_ENDS.with([&days]));
         }
         if row.generation != self.generation() {
-            raised.add(table::DOOR_KEY_EXPOSED.with([]));
+            found.push(DOOR_KEY_EXPOSED.with([]));
         }
         // A read error can be ignored here, because unreadable rows stop the node.
         let browsers = self.browsers().unwrap_or_default();
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStatus::Suspended).count();
         if count > 0 {
-            raised.add(table::BROWSERS_SUSPENDED.with([&count]));
+            found.push(BROWSERS_SUSPENDED.with([&count]));
         }
     }
 }

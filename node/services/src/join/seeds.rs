@@ -1,13 +1,18 @@
-//! The addresses of the members that a new node learned when it joined. Normally a member calls the new node at the
-//! address that it gave. If that address has changed by its first start, the node has to call the members, and it knows
-//! only these.
+//! The addresses of the other members, in a file that needs no key. Normally a member calls a new node at the address that it
+//! gave. If that address has changed by its first start, the node has to call the members, and it knows only these.
+//! A node that cannot start calls them too, to say why.
 
+use plantao_node_base::work::blocking;
+use plantao_node_raft::consensus::Consensus;
 use plantao_node_store::storage::fs::{DataDir, FsError, read_bounded, write_durably};
 use plantao_proto::peer::v1::join_response::Seed;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::sleep;
 
+const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// This limit is far above any cluster's needs; it fits fifty nodes with long names.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
@@ -25,6 +30,23 @@ pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
         }
     }
     write_durably(&path(data), text.as_bytes())
+}
+
+/// Keeps the file current. Never returns.
+pub async fn keep(data: DataDir, consensus: Consensus) {
+    let mut saved = Vec::new();
+    loop {
+        let others = consensus.status().members.into_iter().filter(|one| one.id != consensus.node());
+        let seeds = Vec::from_iter(others.map(|one| Seed { node_id: one.id, peer_address: one.member.peer_address }));
+        // A new node has no members yet. A write error can be ignored here, because other tasks report a failing disk.
+        if !seeds.is_empty() && seeds != saved {
+            let (data, new) = (data.clone(), seeds.clone());
+            if let Ok(Ok(())) = blocking(move || write(&data, &new)).await {
+                saved = seeds;
+            }
+        }
+        sleep(LOOK_EVERY).await;
+    }
 }
 
 /// Reads the addresses by node id. Without the file there are none, and this node waits for a member to call it.

@@ -9,6 +9,7 @@
 
 mod asking;
 mod book;
+pub(crate) mod checks;
 mod convert;
 mod farewell;
 mod keeper;
@@ -16,7 +17,6 @@ mod ledger;
 mod orders;
 mod own;
 mod settings;
-mod warnings;
 
 pub use asking::{KeeperAddress, UnlockClient};
 pub use farewell::Farewell;

@@ -1,7 +1,9 @@
-//! Judges the copies of the archive: which are offline, which can be restored, and which need attention. `status`, e-mail and the page share this.
+//! Judges the copies of the archive: which are offline, which can be restored, and which need attention. Every view asks this module.
 
+use crate::monitoring::finding::{Finding, chain, kinds};
 use plantao_client_core::archive::{DAY_MS, names_a_bucket};
-use plantao_domain::archive::{CopyKind, CopyRow, restored_at};
+use plantao_client_core::shell::shell_word;
+use plantao_domain::archive::{CopyKind, CopyRow, records_checks, restored_at};
 use plantao_domain::{ClusterTime, CopyId, NodeId, View, rows};
 use plantao_node_data::requests::Error;
 
@@ -17,12 +19,38 @@ const TRIAL_EVERY_MS: i64 = 27 * DAY_MS;
 /// The trial of a bucket needs the recovery key, which the clinic fetches once a year.
 const BUCKET_TRIAL_AGE_MS_MAX: i64 = 366 * DAY_MS;
 
+kinds! {
+    NO_COPY(): Limit => {};
+    COPY_FAILED(place, code): Fault(Today) => {
+        code: code::COPY_FAILED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "thelastbackupto{place}failedwithPLT-{code}", mail: Sent, task: tasks::BACKUP_FAILED,
+    };
+    COPY_LATE(place, days): Fault(Soon) => {
+        code: code::COPY_LATE, claim: Some(Restorable), scope: Leader,
+        checksum_of: "thecopy{place}waslastattacheddaysago", mail: Sent, task: tasks::PLUG_IN,
+    };
+    COPY_LATE_SINCE_RESTORE(place, days): Fault(Soon) => {
+        code: code::COPY_LATE, claim: Some(Restorable), scope: Leader,
+        checksum_of: "therestorednetworkknowsofnoupdateofthecopy{place}indays", mail: Sent, task: tasks::PLUG_IN,
+    };
+    BUCKET_LATE(place, hours): Fault(Soon) => {
+        code: code::BUCKET_LATE, claim: Some(Restorable), scope: Leader,
+        checksum_of: "thebucket{place}waslastupdatedhoursago", mail: Sent, task: tasks::BUCKET,
+    };
+    COPY_LACKS(count, name, place, copy): Task(Soon) => { scope: Leader, id: "lacks-{copy}", task: tasks::COPY_LACKS };
+    COPY_UNTRIED(): Unknown => {};
+    DISK_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::TRIAL };
+    BUCKET_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::TRIAL };
+}
+
 /// A copy at one moment.
 pub(crate) struct Backup {
     pub(crate) id: CopyId,
     pub(crate) row: CopyRow,
     now: ClusterTime,
     incarnation: u32,
+    /// The format level has room for trials and repairs in the row.
+    records_checks: bool,
     /// The row came from a backup, so the copy may have been updated later, also for another paper.
     pub(crate) predates_restore: bool,
 }
@@ -30,10 +58,10 @@ pub(crate) struct Backup {
 impl Backup {
     pub(crate) fn all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
         let incarnation = rows::cluster(view)?.map_or(0, |row| row.incarnation());
-        let restored_at = restored_at(view)?;
+        let (restored_at, records_checks) = (restored_at(view)?, records_checks(view)?);
         let copy = |(id, row): (CopyId, CopyRow)| {
             let predates_restore = Some(row.seen_at) < restored_at;
-            Self { id, row, now, incarnation, predates_restore }
+            Self { id, row, now, incarnation, records_checks, predates_restore }
         };
         Ok(rows::archive_copies(view)?.into_iter().map(copy).collect())
     }
@@ -55,6 +83,34 @@ impl Backup {
     pub(crate) fn called(&self, all: &[Self]) -> String {
         let is_ambiguous = all.iter().any(|other| other.id != self.id && other.place() == self.place());
         if is_ambiguous || self.row.name().is_some() { self.row.label(self.id) } else { self.place().to_owned() }
+    }
+
+    /// Returns what speaks against restoring from it. The first finding explains the others.
+    pub(crate) fn faults(&self, name: &str) -> Vec<Finding> {
+        let (hours, days, missing) = (self.age_ms() / HOUR_MS, self.age_ms() / DAY_MS, self.row.content.missing_chunks);
+        let late = self.is_overdue().then(|| match self.kind() {
+            Some(CopyKind::Bucket) => BUCKET_LATE.with([&name, &hours]),
+            _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.with([&name, &days]),
+            _ => COPY_LATE.with([&name, &days]),
+        });
+        let lacks =
+            (missing > 0).then(|| COPY_LACKS.with([&missing, &name, &shell_word(self.place()), &self.short_id()]));
+        let faults = chain([self.row.failure.map(|code| COPY_FAILED.with([&name, &code])), late, lacks]);
+        faults.into_iter().map(|fault| fault.about(0, name)).collect()
+    }
+
+    /// Returns the finding that no recent trial has restored it. A trial is a task only where the cluster would record it.
+    pub(crate) fn untried(&self, name: &str) -> Finding {
+        let (place, copy) = (shell_word(self.place()), self.short_id());
+        match self.kind().filter(|_| self.records_checks) {
+            Some(CopyKind::Disk) => DISK_UNTRIED.with([&name, &place, &copy]),
+            Some(CopyKind::Bucket) => BUCKET_UNTRIED.with([&name, &place, &copy]),
+            _ => COPY_UNTRIED.with([]),
+        }
+    }
+
+    pub(crate) fn short_id(&self) -> String {
+        format!("{:.8}", self.id.to_string())
     }
 
     pub(crate) fn age_ms(&self) -> i64 {
@@ -145,7 +201,14 @@ mod tests {
         let period = Interval { start: hour(0), end: hour(100) };
         let mut row = CopyRow::new(CopyContent { place: place.into(), period, bytes: 1, missing_chunks: 0 }, hour(100));
         change(&mut row);
-        Backup { id: CopyId::from_bytes([1; 16]), row, now: hour(now), incarnation: 1, predates_restore: false }
+        Backup {
+            id: CopyId::from_bytes([1; 16]),
+            row,
+            now: hour(now),
+            incarnation: 1,
+            records_checks: true,
+            predates_restore: false,
+        }
     }
 
     #[test]

@@ -1,9 +1,13 @@
-//! Small facts that one node posts for all others. Each is the title of an incident that has ended.
+//! Small facts that a node or an operator posts for all nodes. A node's fact is the title of an incident that has ended.
 
 use plantao_client_core::identity::Identity;
+use plantao_domain::archive::restored_at;
 use plantao_domain::notices::{Incident, QueueNotice};
+use plantao_domain::todo::{done_at, remarks};
 use plantao_domain::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use plantao_text::todo::STICK;
+use std::collections::BTreeSet;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Fact {
@@ -55,4 +59,15 @@ impl Fact {
             .confirmed()?;
         requests.up_to_date().await.map(drop)
     }
+}
+
+/// Whether an operator has ticked this step off since then. A restore makes a new CA drive.
+pub(crate) fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(done_at(view, step)?.max(restored_at(view)?.filter(|_| step == STICK)) >= Some(at))
+}
+
+/// Returns the ids of the accepted risks. Rows that cannot be read give none, and stop the node.
+pub(crate) fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
+    let (all, now) = (remarks(requests.view()).unwrap_or_default(), requests.consensus().time());
+    all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
 }

@@ -1,10 +1,10 @@
-//! What status, e-mail and reports say about the backups of the clinic's other computers.
+//! Checks the backups of the clinic's other computers.
 
 mod time_left;
 
 pub(crate) use time_left::time_left_ms;
 
-use crate::monitoring::warnings::Raised;
+use crate::monitoring::finding::{Finding, chain, kinds};
 use crate::privacy::exposure_ended_at;
 use plantao_domain::archive::restored_at;
 use plantao_domain::computers::{ComputerRow, Standing, State, rows};
@@ -13,10 +13,38 @@ use plantao_domain::todo::done_at;
 use plantao_domain::{View, ViewFault};
 use plantao_node_data::requests::Requests;
 use plantao_text::todo::renewal_id;
-use plantao_text::warnings as table;
 
 /// A second writer that stays silent for this long, or for two periods of its backups, was turned off.
 const SECOND_WRITER_MS: u64 = 2 * 86_400_000;
+
+kinds! {
+    COMPUTER_DAMAGED(name): Fault(Today) => {
+        code: code::COMPUTER_DAMAGED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "filesofthebackupsof{name}werelost,sononeofthemisprotected", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_EXPIRED(name): Fault(Today) => {
+        code: code::COMPUTER_EXPIRED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "{name}cannotmakebackupssincethekeyrotation", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_FAILED(name): Fault(Today) => {
+        code: code::COMPUTER_FAILED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "thelastbackupof{name}failed", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_LATE(name): Fault(Soon) => {
+        code: code::COMPUTER_LATE, claim: Some(Restorable), scope: Leader,
+        checksum_of: "theprotectedbackupof{name}islate", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_TWICE(name): Fault(Today) => {
+        code: code::COMPUTER_TWICE, scope: Leader, checksum_of: "twocomputersbackupas{name}", mail: Sent,
+        task: tasks::COMPUTER,
+    };
+    QUOTA_NEARLY_USED(name): Fault(Risk) => {
+        code: code::QUOTA_NEARLY_USED, scope: Leader, checksum_of: "thebackupsof{name}haveusedninetenthsoftheirquota",
+        mail: Sent, task: tasks::COMPUTER,
+    };
+    OLD_SCRIPT(name): Task(Today) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
+    NEVER_PROTECTED(name): Task(Soon) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
+}
 
 /// Judges each of these computers as of now.
 pub(crate) fn standings(
@@ -38,34 +66,44 @@ pub(crate) fn needs_script(view: &dyn View, row: &ComputerRow, standing: Standin
     Ok(standing.state != State::Removed && standing.last_backup.is_some() && standing.last_backup < ended)
 }
 
-/// Only the leader warns, so that each warning appears once.
-pub(crate) fn warnings(requests: &Requests, raised: &mut Raised) {
-    if !requests.consensus().leads() {
-        return;
-    }
-    // Rows that cannot be read stop the node.
-    let all = rows::computers(&**requests.state()).and_then(|rows| standings(requests, rows)).unwrap_or_default();
-    for (row, standing) in all.iter().filter(|(_, standing)| standing.state != State::Removed) {
-        let name = &row.name;
-        // restic's pruning may delete packs that no index names before it replaces the index.
-        let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().time());
-        raised.add_chain([
-            (standing.state == State::NeedsRepair && !is_pruning).then(|| table::COMPUTER_DAMAGED.with([name])),
-            standing.is_expired.then(|| table::COMPUTER_EXPIRED.with([name])),
-            row.failed_at.map(|_| table::COMPUTER_FAILED.with([name])),
-            standing.is_late.then(|| table::COMPUTER_LATE.with([name])),
-        ]);
-        // The account is renewed, and nothing shows yet that the computer has its new script.
-        if !standing.is_expired && standing.last_protected < exposure_ended_at(&**requests.state()).unwrap_or_default()
-        {
-            raised.add_explained(table::COMPUTER_EXPIRED.with([name]));
+/// Returns what speaks against restoring this computer. The first finding explains the others.
+pub(crate) fn faults(requests: &Requests, row: &ComputerRow, standing: Standing) -> Result<Vec<Finding>, ViewFault> {
+    // restic's pruning may delete packs that no index names before it replaces the index.
+    let (name, is_pruning) = (&row.name, row.damage.is_none() && row.may_prune(requests.consensus().time()));
+    let faults = chain([
+        (standing.state == State::NeedsRepair && !is_pruning).then(|| COMPUTER_DAMAGED.with([name])),
+        standing.is_expired.then(|| COMPUTER_EXPIRED.with([name])),
+        row.failed_at.map(|_| COMPUTER_FAILED.with([name])),
+        standing.is_late.then(|| COMPUTER_LATE.with([name])),
+        needs_script(requests.view(), row, standing)?.then(|| OLD_SCRIPT.with([name])),
+    ]);
+    // The old script is the likely cause of a late backup, so that task stays visible beside the fault.
+    let shown = |fault: Finding| Finding {
+        is_hidden: fault.is_hidden && !(fault.is(&OLD_SCRIPT) && standing.is_late),
+        ..fault
+    };
+    Ok(faults.into_iter().map(|fault| shown(fault).about(0, name)).collect())
+}
+
+pub(crate) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+    let (view, now) = (requests.view(), requests.consensus().time());
+    for (row, standing) in standings(requests, rows::computers(view)?)? {
+        if standing.state == State::Removed {
+            continue;
         }
-        let age_ms = row.second_writer_at.map(|at| at.millis().abs_diff(requests.consensus().time().millis()));
+        let name = &row.name;
+        found.extend(faults(requests, &row, standing)?);
+        // The account is renewed, and nothing shows yet that the computer has its new script.
+        if !standing.is_expired && standing.last_protected < exposure_ended_at(view)? {
+            found.push(COMPUTER_EXPIRED.with([name]).hidden());
+        }
+        let age_ms = row.second_writer_at.map(|at| at.millis().abs_diff(now.millis()));
         if age_ms.is_some_and(|age_ms| age_ms < SECOND_WRITER_MS.max(2 * row.every_ms)) {
-            raised.add(table::COMPUTER_TWICE.with([name]));
+            found.push(COMPUTER_TWICE.with([name]));
         }
         if row.used_bytes > row.quota_bytes / 10 * 9 {
-            raised.add(table::QUOTA_NEARLY_USED.with([name]));
+            found.push(QUOTA_NEARLY_USED.with([name]));
         }
     }
+    Ok(())
 }

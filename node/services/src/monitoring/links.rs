@@ -4,7 +4,6 @@ use plantao_client_core::topology::Topology;
 use plantao_node_raft::consensus::{Consensus, Link, Status};
 use plantao_node_raft::transport::Way;
 use plantao_proto::admin::v1 as admin;
-use plantao_text::links::Hub;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
@@ -26,13 +25,6 @@ pub(crate) fn topology(consensus: &Consensus, status: &Status, links: &[Link]) -
     let running = own.map(|link| link.to).chain([status.node]).collect();
     Topology::new(voters(status), &running, &links.iter().map(|link| wire(link, 0)).collect::<Vec<_>>())
         .with_unfit(voters(status).into_iter().filter(|voter| consensus.stores_nothing(*voter)))
-}
-
-/// The nodes whose failure would cut others off, by name.
-pub(crate) fn hubs(consensus: &Consensus, status: &Status, links: &[Link]) -> Vec<Hub> {
-    let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| name(status, node)).collect();
-    let hubs = topology(consensus, status, links).hubs().into_iter();
-    hubs.map(|hub| Hub { name: name(status, hub.node), strands: hub.strands.map(names) }).collect()
 }
 
 /// Whether this node's own link leads to a node that is down. A stand-in answers for a hub that is still down.

@@ -2,8 +2,11 @@
 //!
 //! The file `mail-check` carries it over a restart, so a node that keeps restarting does not keep trying a wrong password.
 
+use crate::monitoring::outages::earlier;
 use minicbor::{Decode, Encode};
+use plantao_domain::ClusterTime;
 use plantao_domain::codec;
+use plantao_domain::notices::Notice;
 use plantao_domain::notices::{Mail, Password};
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use std::path::PathBuf;
@@ -195,6 +198,11 @@ impl MailCheck {
     fn known(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Whether a notice has waited so long that `status` says so, and other nodes try to send it too.
+pub(crate) fn is_overdue(notice: &Notice, now: ClusterTime) -> bool {
+    notice.at < earlier(now, PATIENCE)
 }
 
 #[cfg(test)]

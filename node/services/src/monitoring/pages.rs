@@ -9,14 +9,13 @@
 //! The addresses are in a file and not in rows, because a file needs no format level and disappears with the server that it
 //! describes.
 
+use crate::monitoring::finding::{self, kinds};
 use plantao_node_base::work;
 use plantao_node_data::metrics::PAGES_SILENT;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_proto::public::v1::ReportAddressRequest;
 use plantao_proto::public::v1::report_address_request::Finding;
-use plantao_text::cases::Case;
 use plantao_text::claims::Claim;
-use plantao_text::claims::causes::{self, Cause};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -37,6 +36,30 @@ const PAGES_MAX: usize = 64;
 const ADDRESS_BYTES_MAX: usize = 260;
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
+kinds! {
+    PAGES_OK(count): Fine => { check: "D26 ok" };
+    PAGE_SILENT(address): Fault(Today) => {
+        code: code::PAGE_SILENT, check: "D26 silent", claim: Some(Reached), mail: Separately,
+        letter: Some(|it| Trouble::silent_page(&it.subject, &it.value("address"))), task: tasks::PAGE,
+    };
+    PAGE_MOVED(old, new): Fault(Today) => {
+        claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
+        task: tasks::LISTED,
+    };
+    PAGE_BLOCKED(address): Fault(Today) => {
+        claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
+        task: tasks::LISTED,
+    };
+    PAGE_NAME_FAILS(address): Fault(Today) => {
+        claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
+        task: tasks::LISTED,
+    };
+    PAGE_CERTIFICATE(address): Fault(Today) => {
+        claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
+        task: tasks::LISTED,
+    };
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum PageState {
     Calling,
@@ -55,7 +78,7 @@ pub(crate) enum Reach {
     /// It has stopped calling for this long, and still has time.
     Late(Duration),
     Silent(Duration),
-    LostAddress(Case<Cause>),
+    LostAddress(finding::Finding),
 }
 
 /// The pages of one node. Cheap to clone.
@@ -208,10 +231,10 @@ impl Page {
         match report.finding() {
             Finding::LeadsHere if age.as_millis() <= Claim::Reached.fresh_ms().into() => Reach::Confirmed(age),
             Finding::LeadsHere | Finding::Unspecified => Reach::Unchecked,
-            Finding::Moved => Reach::LostAddress(causes::PAGE_MOVED.with([address, &local])),
-            Finding::Blocked => Reach::LostAddress(causes::PAGE_BLOCKED.with([address])),
-            Finding::NoSuchName => Reach::LostAddress(causes::PAGE_NAME_FAILS.with([address])),
-            Finding::BadCertificate => Reach::LostAddress(causes::PAGE_CERTIFICATE.with([address])),
+            Finding::Moved => Reach::LostAddress(PAGE_MOVED.with([address, &local])),
+            Finding::Blocked => Reach::LostAddress(PAGE_BLOCKED.with([address])),
+            Finding::NoSuchName => Reach::LostAddress(PAGE_NAME_FAILS.with([address])),
+            Finding::BadCertificate => Reach::LostAddress(PAGE_CERTIFICATE.with([address])),
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::about::About;
 use crate::monitoring::backups::Backup;
 use crate::monitoring::plugged_disk::PluggedDisk;
-use crate::monitoring::{computers, links, sources};
+use crate::monitoring::{computers, sources};
 use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
 use plantao_domain::computers::{ComputerRow, Standing, State as BackupState, rows as computer_rows};
@@ -14,7 +14,7 @@ use plantao_node_data::archive::State;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::proof::{self, Prover};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::protection::{BackupFault, Certificates, Computer, ComputerFault, Copies, Drill, Facts, People};
+use plantao_text::protection::{Certificates, Computer, Copies, Drill, Facts, People};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,9 +26,10 @@ const DAY_MS: i64 = 86_400_000;
 const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
 /// An operator who has mended the cause looks again at once.
 const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
+/// A reader who comes every few seconds gets a proof that is up to this many times as old.
+const OLD_PROOF_FACTOR: u32 = 20;
 const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
 const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
-const ENDS_SOON_DAYS: i64 = 10;
 
 type DatedProof = (Instant, Arc<proof::Report>);
 
@@ -72,9 +73,7 @@ impl Protection {
             backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
         let mut computers = computers::standings(&self.requests, computer_rows::computers(view)?)?;
         computers.retain(|(_, standing)| standing.state != BackupState::Removed);
-        let status = self.requests.consensus().status();
         Ok(Facts {
-            hubs: links::hubs(self.requests.consensus(), &status, &links::known(self.requests.consensus(), &status)),
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies: proof.map(copies),
             archived_ms: archive
@@ -86,7 +85,7 @@ impl Protection {
             tried_ms_ago: offline.and_then(Backup::recent_trial_age_ms),
             has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
             has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
-            backup_faults: backups.iter().filter_map(|one| Some((one.called(&backups), fault(one)?))).collect(),
+            is_offline_overdue: offline.is_some_and(Backup::is_overdue),
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             is_restored: restored_at.is_some_and(|at| at > period.start),
@@ -95,7 +94,7 @@ impl Protection {
             left_out: sources::left_out(&self.requests)?,
             computers: computers
                 .into_iter()
-                .map(|(row, standing)| computer(view, row, standing, now))
+                .map(|(row, standing)| computer(&self.requests, row, standing, now))
                 .collect::<Result<_, _>>()?,
         })
     }
@@ -107,11 +106,12 @@ impl Protection {
     }
 
     /// `None` if the proof does not finish.
-    pub(crate) async fn proof(&self, silent: BTreeSet<NodeId>) -> Option<Arc<proof::Report>> {
+    pub(crate) async fn proof(&self, silent: BTreeSet<NodeId>, accepts_old: bool) -> Option<Arc<proof::Report>> {
         // Held while proving, so that one proof runs at a time.
         let mut proved = self.proved.lock().await;
         if proved.as_ref().is_none_or(|(at, last)| {
-            at.elapsed() > if copies(last).holds && silent.is_empty() { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }
+            let age_max = if copies(last).holds && silent.is_empty() { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
+            at.elapsed() > age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }
         }) {
             let prover = self.prover.clone().without(silent);
             let proving = prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
@@ -121,7 +121,8 @@ impl Protection {
         proved.as_ref().map(|(_, report)| Arc::clone(report))
     }
 
-    /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use.
+    /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use. The list of findings
+    /// says how many are ending.
     fn certificates(&self, view: &dyn View, now: ClusterTime) -> Result<Certificates, Error> {
         let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
         let mut days_left =
@@ -136,11 +137,7 @@ impl Protection {
             days_left.entry(row.certificate.identity).and_modify(|most| *most = days.max(*most)).or_insert(days);
         }
         days_left.retain(|_, days| *days > -30);
-        Ok(Certificates {
-            in_use: days_left.len(),
-            leased,
-            ending: days_left.values().filter(|days| **days <= ENDS_SOON_DAYS).count(),
-        })
+        Ok(Certificates { in_use: days_left.len(), leased, ending: 0 })
     }
 }
 
@@ -152,24 +149,12 @@ fn copies(report: &proof::Report) -> Copies {
     }
 }
 
-fn fault(backup: &Backup) -> Option<BackupFault> {
-    let failed = backup.row.failure.map(|_| BackupFault::Failed);
-    let overdue = backup.is_overdue().then(|| BackupFault::Overdue { ms: backup.age_ms() });
-    failed.or(overdue).or(backup.plugged_too_long_ms().map(|ms| BackupFault::PluggedIn { ms }))
-}
-
-fn computer(view: &dyn View, row: ComputerRow, standing: Standing, now: ClusterTime) -> Result<Computer, Error> {
-    let faults = [
-        (standing.state == BackupState::NeedsRepair, ComputerFault::NeedsRepair),
-        (standing.is_expired, ComputerFault::Expired),
-        (row.failed_at.is_some(), ComputerFault::Failed),
-        (computers::needs_script(view, &row, standing)?, ComputerFault::OldScript),
-        (standing.is_late, ComputerFault::Late),
-    ];
+fn computer(requests: &Requests, row: ComputerRow, standing: Standing, now: ClusterTime) -> Result<Computer, Error> {
+    let fault = computers::faults(requests, &row, standing)?.first().map(|fault| fault.sentences());
     Ok(Computer {
         name: row.name,
         protected_ms_ago: standing.last_protected.map(|at| now.millis() - at.millis()),
-        fault: faults.into_iter().find_map(|(holds, fault)| holds.then_some(fault)),
+        fault: fault.map(|[what, _]| plantao_text::Lang::PtBr.say(what)),
     })
 }
 

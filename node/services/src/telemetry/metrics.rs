@@ -1,39 +1,17 @@
-//! Serves the metrics to Prometheus, and refreshes the gauges. Their names are in `plantao_node_data::metrics`.
+//! Refreshes the gauges about this node. Their names are in `plantao_node_data::metrics`.
 
 use crate::monitoring::{sources, units};
 use crate::tasks::Task;
 use metrics::{counter, gauge};
-use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
 use plantao_node_data::metrics::*;
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::{Role, Status};
 use plantao_node_raft::transport::ReloadStatus;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
-
-/// The metrics listener could not start.
-#[derive(Debug, thiserror::Error)]
-#[error("the metrics listener cannot start on {address}")]
-pub struct MetricsError {
-    address: SocketAddr,
-    #[source]
-    source: metrics_exporter_prometheus::BuildError,
-}
-
-/// Starts the listener. Call once per process, inside the runtime.
-///
-/// # Errors
-/// The address cannot be bound, or a recorder is already installed.
-pub fn serve(address: SocketAddr) -> Result<(), MetricsError> {
-    let built = PrometheusBuilder::new().with_http_listener(address);
-    built.install().map_err(|source| MetricsError { address, source })?;
-    describe();
-    Ok(())
-}
 
 /// Refreshes the gauges about images and their copies, for as long as the node runs.
 pub async fn watch_copies(keeper: Keeper) {

@@ -3,6 +3,7 @@
 mod logs;
 pub mod metrics;
 mod requests;
+pub mod scrape;
 mod settings;
 
 pub use logs::{LogError, start as start_logs};

@@ -61,11 +61,11 @@ pub(super) struct OpenBox<'a> {
 /// Refuses unencrypted swap, through which keys in memory would reach the disk. Swap that only the next boot turns on counts too.
 pub(super) fn check_swap() -> anyhow::Result<()> {
     check_active_swap()?;
-    refuse_swap(&plantao_node_services::monitoring::health::plain_swap_at_boot())
+    refuse_swap(&plantao_node_services::monitoring::findings::plain_swap_at_boot())
 }
 
 pub(super) fn check_active_swap() -> anyhow::Result<()> {
-    refuse_swap(&plantao_node_services::monitoring::health::plain_swap())
+    refuse_swap(&plantao_node_services::monitoring::findings::plain_swap())
 }
 
 fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {

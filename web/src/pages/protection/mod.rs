@@ -33,7 +33,7 @@ const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
 const STOPPAGES: &str = "Minutos sem gravar";
 /// The lines of the monthly report that no other part of the page shows.
 const CHECKS: [&str; 6] = [
-    verdict::COPIES,
+    "Cópias (regra 3-2-1)",
     STOPPAGES,
     "Certificados",
     "Backup dos computadores",
@@ -77,45 +77,20 @@ pub(super) async fn show(mut visit: StaffRequest) -> Answer {
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
-    let (report, tasks) = (&report, tasks::Tasks::of(&report, visit.call.sight.standing));
+    let (report, tasks) = (&report, tasks::Tasks::of(&report));
     let rows = rows::Row::all(report, &visit.zone, &locks, door.as_ref());
     visit.page("Proteção", &Protection { visit: &visit, report, rows, tasks, computers, decides, locks, door })
 }
 
 impl Protection<'_> {
     fn verdict(&self) -> verdict::Verdict {
-        let (report, is_amber) = (self.report, |tone: &str| ["warn", "bad"].contains(&tone));
-        let has_weak_drill = report.drill.is_some_and(|drill| {
-            !drill.recent_proof || drill.rto_ms > drill.rto_goal_ms || drill.rpo_ms > drill.rpo_goal_ms
-        });
-        let panels = [
-            has_weak_drill,
-            report.archived_since_ms == 0,
-            copies::lacks_disk(report),
-            self.spare().is_some_and(|spare| is_amber(spare.tone)),
-        ];
-        let amber = panels
-            .into_iter()
-            .chain(
-                copies::rows(&self.visit.zone, report)
-                    .into_iter()
-                    .map(|row| row.cells.iter().any(|(tone, _)| is_amber(tone))),
-            )
-            .chain(self.checks().into_iter().map(|line| !line.advice.is_empty()))
-            .chain(self.computers.iter().map(|card| is_amber(card.tone)));
-        // Most warnings also have a task, and must be counted only once.
-        let has_task = |name: &String| {
-            self.tasks.open.iter().any(|task| task.nodes.contains(name) || task.title.starts_with(name))
-        };
-        let rows = self.rows.iter().filter(|row| row.needs_attention() && !has_task(&row.place.name));
-        verdict::Verdict::of(
-            report,
-            self.tasks.open.len().max(amber.filter(|is_amber| *is_amber).count()) + rows.count(),
-        )
+        verdict::Verdict::of(self.report, self.tasks.open.len())
     }
 
-    fn spare(&self) -> Option<Shown> {
-        self.report.claims.iter().find(|claim| claim.kind == Claim::Spare.name()).and_then(Shown::of)
+    /// The claims about the whole cluster. Each backup has a row of its own.
+    fn cluster_claims(&self) -> Vec<Shown> {
+        let is_shown = |claim: &&v1::Claim| claim.node_id == 0 && claim.kind != Claim::Restorable.name();
+        self.report.claims.iter().filter(is_shown).filter_map(Shown::of).collect()
     }
 
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
@@ -132,11 +107,11 @@ impl Protection<'_> {
     }
 
     /// The page on which this person can do a task.
-    fn button(&self, task: &tasks::Task) -> Option<tasks::Button> {
+    fn button<'t>(&self, task: &'t tasks::Task) -> Option<&'t (String, String)> {
         let may_act = |address: &str| {
             address.starts_with("/ajuda") || (self.visit.has_role(Kind::Manager) && self.visit.works_fully())
         };
-        task.button.filter(|(_, address)| may_act(address))
+        task.button.as_ref().filter(|(_, address)| may_act(address))
     }
 }
 

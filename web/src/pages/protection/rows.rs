@@ -23,9 +23,9 @@ impl<'a> Row<'a> {
         door: Option<&door::Section<'_>>,
     ) -> Vec<Self> {
         let row = |place: &'a v1::ProtectionPlace| {
-            let mut cells = Vec::from_iter(
-                report.claims.iter().filter(|claim| claim.node_id == place.node_id).filter_map(Shown::of),
-            );
+            // The lock's own cell also says whether its automatic unlocking is blocked.
+            let is_shown = |claim: &&v1::Claim| claim.node_id == place.node_id && claim.kind != Claim::Locked.name();
+            let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(Shown::of));
             let failing = cells.iter().filter(|cell| cell.tone == "warn");
             let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
             let needed = Vec::from_iter(door.into_iter().flat_map(|door| door.needed_at(&place.name)));
@@ -50,9 +50,5 @@ impl<'a> Row<'a> {
             Self { place, cells, days: days::Bar::of(place, zone, report.now_ms), remarks }
         };
         report.places.iter().map(row).collect()
-    }
-
-    pub(super) fn needs_attention(&self) -> bool {
-        self.cells.iter().any(|cell| cell.tone == "warn")
     }
 }

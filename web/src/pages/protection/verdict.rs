@@ -2,9 +2,6 @@
 
 use plantao_proto::public::v1::{self, protection_place::State};
 
-/// The topic of the report line that holds the proof of the copies.
-pub(super) const COPIES: &str = "Cópias (regra 3-2-1)";
-
 pub(super) struct Verdict {
     pub(super) tone: &'static str,
     pub(super) title: String,
@@ -12,7 +9,7 @@ pub(super) struct Verdict {
 }
 
 impl Verdict {
-    /// `count` is the number of things on the page that need attention.
+    /// `count` is the number of open tasks.
     pub(super) fn of(report: &v1::GetProtectionResponse, count: usize) -> Self {
         let is_out =
             |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
@@ -35,7 +32,7 @@ impl Verdict {
         } else if count > 0 {
             let points = if count == 1 { "ponto pede" } else { "pontos pedem" };
             ("warn", format!("{count} {points} atenção"), "A clínica pode trabalhar.")
-        } else if report.lines.iter().any(|line| line.topic == COPIES && !line.advice.is_empty()) {
+        } else if report.todo.iter().any(|item| item.id == "copies") {
             ("warn", "A proteção está incompleta".into(), "Não está provado que tudo tem três cópias.")
         } else if is_unknown {
             (
@@ -60,19 +57,18 @@ mod tests {
 
     #[test]
     fn empty_task_list_does_not_count_as_proof_of_copies() {
-        let tone = |state: State, advice: &str, amber| {
-            let topic = plantao_text::protection::Facts::default().lines()[0].topic.to_owned();
+        let tone = |state: State, risk: &str, count| {
             let report = v1::GetProtectionResponse {
                 places: vec![v1::ProtectionPlace { state: state.into(), ..Default::default() }],
-                lines: vec![v1::ProtectionLine { topic, advice: advice.into(), ..Default::default() }],
+                todo: vec![v1::ProtectionLine { id: risk.into(), ..Default::default() }],
                 ..Default::default()
             };
-            Verdict::of(&report, amber).tone
+            Verdict::of(&report, count).tone
         };
         assert_eq!(
             [
-                tone(State::Works, "", 0),
-                tone(State::Works, "falta", 0),
+                tone(State::Works, "mail", 0),
+                tone(State::Works, "copies", 0),
                 tone(State::Silent, "", 0),
                 tone(State::Works, "", 1)
             ],

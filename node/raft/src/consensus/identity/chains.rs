@@ -114,6 +114,11 @@ impl Chains {
         self.peers().undecided()
     }
 
+    /// Returns how long ago the data of `peer` last matched this node's.
+    pub fn matched(&self, peer: u64) -> Option<Duration> {
+        Some(self.peers().results.get(&peer)?.same?.1.elapsed())
+    }
+
     fn peers(&self) -> MutexGuard<'_, Peers> {
         self.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,9 +1,6 @@
 //! The admin service for the archive, its copies and drills. This server's backup service also uses it to copy the archive.
 
 mod convert;
-mod warnings;
-
-pub(super) use warnings::warnings;
 
 use crate::about::About;
 use crate::api::convert::status as status_of;

@@ -8,17 +8,14 @@ mod pages;
 use super::convert::order;
 use crate::api::convert::status as status_of;
 use crate::leases::FOLLOW_EVERY;
-use crate::monitoring::warnings::Raised;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::CertificateId;
 use plantao_message::chain;
-use plantao_node_base::clock::SharedClock;
 use plantao_node_data::requests::Requests;
-use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, peer_identity};
+use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
-use plantao_text::warnings as table;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tonic::{Code, Request, Response, Status};
@@ -217,60 +214,5 @@ impl rpc::admin::CertificateService for CertificateServices {
         self.operator(&request)?;
         self.pages.deliver(request.into_inner())?;
         Ok(Response::new(v1::InstallPageCertificateResponse {}))
-    }
-}
-
-/// Adds the warnings about this node's certificate to `status`.
-pub(super) fn warnings(certificate: &ReloadStatus, clock: &SharedClock, raised: &mut Raised) {
-    let now = clock.now().millis() / 1000;
-    if certificate.is_due(now) {
-        raised.add(match certificate.not_after.saturating_sub(now) {
-            ..0 => table::CERTIFICATE_EXPIRED.with([]),
-            left => table::CERTIFICATE_ENDS.with([&(left / 86_400)]),
-        });
-    }
-    if let Some(failure) = &certificate.failure {
-        raised.add(table::CERTIFICATE_UNUSED.with([failure]));
-    }
-    if certificate.revoked {
-        raised.add(table::CERTIFICATE_REVOKED.with([]));
-    }
-    if let Some(failure) = &certificate.list_failure {
-        raised.add(table::REVOCATIONS_FAIL.with([&chain(failure.as_ref())]));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use plantao_node_base::clock::ScriptedClock;
-
-    /// The warning must leave the operator time to renew, and must not come while there is plenty of time left.
-    #[test]
-    fn expiry_warning_starts_with_a_third_of_the_lifetime_left() {
-        const DAY: i64 = 86_400;
-        for (life, quiet_at, warned_at) in [(90, 31, 30), (30, 11, 10), (6, 3, 2)] {
-            let certificate = ReloadStatus {
-                generation: 0,
-                not_before: 0,
-                not_after: life * DAY,
-                renewal_due: life * DAY / 3 * 2,
-                revoked: false,
-                failure: None,
-                list_failure: None,
-                failures: 0,
-            };
-            let shares = [-1, 0, life / 2, life, life + 1].map(|day| certificate.life_left(day * DAY));
-            assert_eq!(shares, [1.0, 1.0, 0.5, 0.0, 0.0], "{life} days");
-            let status = |left: i64| {
-                let clock: SharedClock = Arc::new(ScriptedClock::new((life - left) * DAY * 1000));
-                let mut raised = Raised::default();
-                warnings(&certificate, &clock, &mut raised);
-                raised.0.iter().map(|warning| warning.code).collect::<Vec<_>>()
-            };
-            assert_eq!(status(quiet_at), [0; 0], "{life} days");
-            assert_eq!(status(warned_at), [2301], "{life} days");
-            assert_eq!(status(-1), [2301], "{life} days");
-        }
     }
 }

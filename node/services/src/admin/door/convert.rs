@@ -1,7 +1,7 @@
 //! Converts an operator's request to open the gateway, and the gateway's state for `status`.
 
 use crate::door::{Door, Lack, Readiness, Source, Wish};
-use crate::monitoring::todo::{DOOR_CLOSED, accepted_ids};
+use crate::monitoring::board::accepted_ids;
 use plantao_domain::door::Ports;
 use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
@@ -58,7 +58,7 @@ pub(in crate::admin) fn door(door: &Door) -> Result<v1::Door, Error> {
         browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
     };
     let units = door.readiness()?.into_iter().map(unit).collect();
-    let is_accepted = accepted_ids(door.requests()).contains(DOOR_CLOSED);
+    let is_accepted = accepted_ids(door.requests()).contains("door-closed");
     let Some(row) = door.row()? else {
         return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
     };

@@ -1,9 +1,6 @@
 //! The admin service for the calls that carry a recovery key.
 
 mod convert;
-mod warnings;
-
-pub(super) use warnings::warnings;
 
 use crate::api::convert::{actor_id, key_id, optional, status};
 use crate::keys::RootSlots;

@@ -1,9 +1,6 @@
 //! The admin service for this node's outbox. Every caller of the admin port may read; only operators may import.
 
 mod convert;
-mod warnings;
-
-pub(super) use warnings::warnings;
 
 use crate::about::About;
 use crate::api::convert::status;

@@ -2,8 +2,9 @@
 
 use crate::api::convert::{Checked, key_id, wire};
 use crate::keys::WantedRoots;
+use crate::monitoring::board::is_done_since;
 use crate::monitoring::links;
-use crate::monitoring::todo::{has_drill_since, is_done_since};
+use crate::monitoring::todo::has_drill_since;
 use crate::privacy::exposed_people;
 use plantao_domain::rotation::{Cancel, Cause, Confirm, RotationRow, Stage};
 use plantao_domain::{Command, NodeId, View, layout, purge, rows};

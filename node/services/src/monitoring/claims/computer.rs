@@ -1,23 +1,32 @@
 //! Judges the claims about one computer from what this node has heard of it. Pure.
 
+use super::causes;
 use super::state::State::{self, Fails, Unknown};
 use crate::door::{Lack, Readiness};
+use crate::monitoring::finding::Finding;
 use crate::monitoring::signs::{Sign, Signs};
-use plantao_text::cases::Case;
+use crate::upgrade::LEVEL_NOT_SERVED;
+use plantao_message::Text;
+use plantao_node_raft::consensus::DiskFault;
 use plantao_text::claims::Claim;
-use plantao_text::claims::causes::{self, Cause};
 
 #[derive(Clone, Default)]
 pub(super) struct Computer {
+    pub(super) name: String,
     pub(super) is_unit: bool,
     /// `None` while it is silent.
     pub(super) signs: Option<Signs>,
-    pub(super) is_verifying: bool,
-    pub(super) has_bad_disk: bool,
+    /// Why its last run or start has failed, by its own report.
+    pub(super) failure: Option<Text>,
+    /// A temporary relay answers in its place.
+    pub(super) has_stand_in: bool,
+    /// How far it has verified its rows, while it does so.
+    pub(super) verified_percent: Option<String>,
+    pub(super) disk: Option<DiskFault>,
     /// Another voter may need its vote, and its disk is too slow for that.
     pub(super) votes_late: bool,
     /// It has not worked for long since the last of several outages.
-    pub(super) unsteady: Option<Case<Cause>>,
+    pub(super) unsteady: Option<Finding>,
 }
 
 /// What holds for all computers.
@@ -25,7 +34,11 @@ pub(super) struct Computer {
 pub(super) struct Network {
     /// Without that, this node cannot tell a silent computer from its own cut line.
     pub(super) has_majority: bool,
-    pub(super) has_full_disks: bool,
+    /// So many disks are full that nothing is written.
+    pub(super) full_disks: Option<Finding>,
+    /// How many more nodes may fail.
+    pub(super) spare: usize,
+    pub(super) level: u32,
     pub(super) has_mail: bool,
     /// A message has waited for minutes, and nobody has received it.
     pub(super) has_stuck_mail: bool,
@@ -44,27 +57,41 @@ impl Computer {
     }
 
     pub(super) fn saves(&self, network: &Network) -> State {
-        let Some(signs) = self.signs else {
-            return (if network.has_majority { Fails } else { Unknown })(causes::SILENT.with([]));
-        };
-        if self.is_verifying && !self.has_bad_disk {
-            return Unknown(causes::STARTING.with([]));
+        let name = &self.name;
+        let Some(signs) = self.signs else { return self.silence(network) };
+        if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
+            return Unknown(causes::MEMBER_VERIFIES.with([name, percent]));
         }
         let is_current = signs.has(Sign::Stores) && (signs.has(Sign::Confirmed) || !self.is_unit);
         let faults = [
-            (signs.has(Sign::Unserved), causes::OLD_LEVEL),
-            (self.has_bad_disk, causes::BAD_DISK),
-            (signs.has(Sign::LogDeleted), causes::LOG_DELETED),
-            (network.has_full_disks, causes::DISKS_FULL),
-            (self.votes_late, causes::SLOW_DISK),
-            (!is_current && !network.has_majority, causes::NO_MAJORITY),
-            (!is_current, causes::NOT_CURRENT),
-            (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
-            (signs.has(Sign::RefusesImages), causes::REFUSES_IMAGES),
-            (signs.has(Sign::WouldNotStart), causes::WOULD_NOT_START),
+            signs.has(Sign::Unserved).then(|| LEVEL_NOT_SERVED.with([&network.level])),
+            self.disk.map(|fault| causes::of_disk(fault, name)),
+            signs.has(Sign::LogDeleted).then(|| causes::LOG_DELETED.with([])),
+            network.full_disks.clone(),
+            self.votes_late.then(|| causes::SLOW_DISK.with([])),
+            (!is_current && !network.has_majority).then(|| causes::NO_MAJORITY.with([])),
+            (!is_current).then(|| causes::NOT_CURRENT.with([])),
+            self.is_sealed().then(|| causes::SEALED.with([])),
+            signs.has(Sign::RefusesImages).then(|| causes::REFUSES_IMAGES.with([])),
+            signs.has(Sign::WouldNotStart).then(|| causes::WOULD_NOT_START.with([])),
+            self.unsteady.clone(),
         ];
-        let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
-        fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)
+        faults.into_iter().flatten().next().map_or(State::from_evidence(Claim::Saves, signs.age), Fails)
+    }
+
+    /// Whether it is a unit that has found itself without the root key.
+    pub(super) fn is_sealed(&self) -> bool {
+        self.is_unit && self.has(Sign::Attests) && !self.has(Sign::HasRootKey)
+    }
+
+    fn silence(&self, network: &Network) -> State {
+        let name = &self.name;
+        match &self.failure {
+            Some(why) => Fails(causes::CANNOT_RUN.with([name, why])),
+            None if self.has_stand_in => Fails(causes::HUB_STOOD_IN.with([name])),
+            None if network.has_majority => Fails(causes::MEMBER_SILENT.with([name, &self.is_unit, &network.spare])),
+            None => Unknown(causes::MEMBER_UNHEARD.with([name])),
+        }
     }
 
     pub(super) fn is_reached(&self) -> State {

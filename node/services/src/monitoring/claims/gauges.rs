@@ -1,6 +1,6 @@
 //! Judges all claims at a steady pace, for the metrics, and so that each failure has a beginning before anybody asks.
 
-use super::Claims;
+use super::{Claims, Judged};
 use metrics::gauge;
 use plantao_node_data::metrics::{CLAIM_EVIDENCE_AGE, CLAIMS};
 use plantao_text::claims::Claim;
@@ -16,6 +16,7 @@ impl Claims {
             // Rows that cannot be read stop the node.
             let all =
                 plantao_node_base::work::blocking(move || this.all().unwrap_or_default()).await.unwrap_or_default();
+            let all = Vec::from_iter(all.iter().map(Judged::wire));
             for name in Claim::ALL.iter().map(|claim| claim.name()) {
                 let being = |state| all.iter().filter(move |one| one.kind == name && one.standing() == state);
                 for state in ["holds", "fails", "unknown", "limit"] {

@@ -1,17 +1,17 @@
 //! The three states of a claim. The fields of [`Evidence`] are private, so a claim holds only through [`State::from_evidence`].
 
+use super::causes;
+use crate::monitoring::finding::{Finding, Kind, Severity};
 pub(crate) use plantao_proto::public::v1::Claim as Wire;
 use plantao_proto::public::v1::claim;
-use plantao_text::cases::Case;
 use plantao_text::claims::Claim;
-use plantao_text::claims::causes::{self, Cause, Weight};
 use std::time::Duration;
 
 #[derive(Clone, Debug)]
 pub(crate) enum State {
     Holds(Evidence),
-    Fails(Case<Cause>),
-    Unknown(Case<Cause>),
+    Fails(Finding),
+    Unknown(Finding),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -29,15 +29,15 @@ impl State {
         Self::Unknown(causes::NO_NEWS.with([]))
     }
 
-    pub(crate) const fn cause(&self) -> Option<&Case<Cause>> {
+    pub(crate) const fn cause(&self) -> Option<&Finding> {
         match self {
             Self::Holds(_) => None,
             Self::Fails(cause) | Self::Unknown(cause) => Some(cause),
         }
     }
 
-    pub(crate) fn is_due_to(&self, causes: &[&Cause]) -> bool {
-        self.cause().is_some_and(|own| causes.iter().any(|cause| cause.name == own.kind.name))
+    pub(crate) fn is_due_to(&self, causes: &[&Kind]) -> bool {
+        self.cause().is_some_and(|own| causes.iter().any(|cause| own.is(cause)))
     }
 }
 
@@ -70,30 +70,40 @@ impl Judged {
         }
     }
 
-    pub(super) fn wire(self) -> Wire {
-        let (state, age, cause) = match self.state {
-            State::Holds(evidence) => (claim::State::Holds, evidence.age, None),
-            State::Fails(cause) => (claim::State::Fails, self.lasting, Some(cause)),
-            State::Unknown(cause) => (claim::State::Unspecified, self.lasting, Some(cause)),
+    /// Returns why the claim does not hold. A cause that stops the whole cluster has no subject.
+    pub(crate) fn finding(&self) -> Option<Finding> {
+        let cause = Finding { lasting: self.lasting, ..self.state.cause()?.clone() };
+        let is_of_cluster = cause.is(&causes::DISKS_STOP_WRITES) || cause.is(&causes::NETWORK_FLAPS);
+        Some(if is_of_cluster { cause } else { cause.about(self.node, &self.subject) })
+    }
+
+    pub(crate) fn wire(&self) -> Wire {
+        let (state, age) = match self.state {
+            State::Holds(evidence) => (claim::State::Holds, evidence.age),
+            State::Fails(_) => (claim::State::Fails, self.lasting),
+            State::Unknown(_) => (claim::State::Unspecified, self.lasting),
         };
-        let weight = match cause.as_ref().map(|cause| cause.kind.weight) {
-            None | Some(Weight::Remark) => claim::Weight::Unspecified,
-            Some(Weight::Alarm) => claim::Weight::Alarm,
-            Some(Weight::Task) => claim::Weight::Task,
-            Some(Weight::Limit) => claim::Weight::Limit,
+        let cause = self.state.cause();
+        let weight = match cause.map(|cause| cause.severity) {
+            Some(Severity::Fault(_)) => claim::Weight::Alarm,
+            Some(Severity::Task(_)) => claim::Weight::Task,
+            Some(Severity::Missing(_) | Severity::Limit) => claim::Weight::Limit,
+            _ => claim::Weight::Unspecified,
         };
-        let (cause, values) = cause.map(|cause| (cause.kind.name.to_owned(), cause.values)).unwrap_or_default();
+        let sentences = cause.map(Finding::sentences);
         Wire {
             kind: self.claim.name().to_owned(),
             node_id: self.node,
-            subject: self.subject,
+            subject: self.subject.clone(),
             state: state.into(),
             age_ms: millis(age),
             left_ms: millis(self.left),
             read_age_ms: self.read_age.map(millis),
-            cause,
-            values,
+            cause: cause.map_or("", |cause| cause.kind.name).to_owned(),
+            values: cause.map(Finding::values).unwrap_or_default(),
             weight: weight.into(),
+            what: sentences.as_ref().map(|[what, _]| what.into()),
+            remedy: sentences.as_ref().map(|[_, remedy]| remedy.into()),
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Finds the nodes that keep failing, from the outages that each has written to the log. So all nodes agree, also one that has
 //! just started. One long outage is over when it ends, and only its repetition speaks against a node that works now.
 
+use super::causes;
 use super::state::duration;
+use crate::monitoring::finding::Finding;
 use crate::monitoring::outages::earlier;
 use plantao_domain::notices::{Incident, Outage, stoppages};
 use plantao_domain::{ClusterTime, Interval, View, ViewFault, rows};
-use plantao_text::cases::Case;
-use plantao_text::claims::causes::{self, Cause};
 use std::time::Duration;
 
 /// How far back the time without work counts.
@@ -36,7 +36,7 @@ impl Recent {
     }
 
     /// It ends when the node has worked for `notices.after`.
-    pub(super) fn against(&self, node: u64) -> Option<Case<Cause>> {
+    pub(super) fn against(&self, node: u64) -> Option<Finding> {
         let topic = format!("silent-{node}");
         let closed = self.closed_at(|known| known == topic);
         let own = || self.outages.iter().filter(|one| one.node.0 == node && Some(one.during.start) > closed);

@@ -53,16 +53,16 @@ impl Claims {
         let folders = Folders::default();
         tokio::join!(
             self.announce(&folders),
-            watch_log(&self.0.log, &folders.is_log_deleted),
-            watch_chunks(&self.0.chunks, &folders.are_chunks_closed)
+            watch_log(&self.0.parts.log, &folders.is_log_deleted),
+            watch_chunks(&self.0.parts.chunks, &folders.are_chunks_closed)
         );
     }
 
     async fn announce(&self, folders: &Folders) {
         let mut progress = Progress::default();
         loop {
-            let signs = self.0.door.own_signs().with(self.storing(&mut progress, folders)).with(self.pages());
-            let signs = match self.0.mail.finding(self.consensus().time().millis()) {
+            let signs = self.0.parts.door.own_signs().with(self.storing(&mut progress, folders)).with(self.pages());
+            let signs = match self.0.parts.mail.finding(self.consensus().time().millis()) {
                 Finding::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs
                     .with([(Sign::MailRetried, other == Finding::Retried), (Sign::MailFails, other == Finding::Fails)]),
@@ -75,7 +75,7 @@ impl Claims {
     fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
-        if self.0.outages.condition().is_confirmed {
+        if self.0.parts.outages.condition().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
         }
         let reached = progress.goal.take_if(|(index, _)| consensus.progress().index >= *index).map(|(_, at)| at);
@@ -91,15 +91,18 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
-            (Sign::WouldNotStart, self.0.would_not_start.load(Ordering::Relaxed)),
-            (Sign::RefusesImages, folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.chunks.has_refused()),
+            (Sign::WouldNotStart, self.0.parts.would_not_start.load(Ordering::Relaxed)),
+            (
+                Sign::RefusesImages,
+                folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.parts.chunks.has_refused(),
+            ),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
-            (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),
+            (Sign::HasRootKey, !self.0.parts.requests.keyring().is_sealed()),
         ]
     }
 
     fn pages(&self) -> [(Sign, bool); 5] {
-        let (pages, own) = (self.reach(), self.0.pages.own_address(self.consensus().node()));
+        let (pages, own) = (self.reach(), self.0.parts.pages.own_address(self.consensus().node()));
         let all = |is: fn(&Reach) -> bool| pages.iter().all(|(_, reach)| is(reach));
         let is_lost = |(address, reach): &(String, Reach)| {
             Some(address) == own.as_ref() && matches!(reach, Reach::LostAddress(_))
@@ -117,6 +120,7 @@ impl Claims {
     pub(crate) fn reach(&self) -> Vec<(String, Reach)> {
         let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
         self.0
+            .parts
             .pages
             .reach()
             .into_iter()

@@ -1,27 +1,8 @@
-//! Converts findings and events to protobuf messages.
+//! Converts events to protobuf messages.
 
-use super::cases::Verdict;
-use super::checks::Finding;
 use super::events::Stored;
 use super::observation::Kind;
 use plantao_proto::admin::v1;
-
-pub(super) fn check(finding: &Finding) -> v1::Check {
-    let verdict = match finding.case.verdict {
-        Verdict::Ok => v1::CheckVerdict::Ok,
-        Verdict::Attention => v1::CheckVerdict::Attention,
-        Verdict::Bad => v1::CheckVerdict::Bad,
-        Verdict::Unknown => v1::CheckVerdict::Unknown,
-    };
-    v1::Check {
-        id: finding.case.id.to_owned(),
-        case: finding.case.name.to_owned(),
-        verdict: verdict.into(),
-        seen: finding.case.told(&finding.values),
-        help: finding.case.help.to_owned(),
-        values: finding.values.clone(),
-    }
-}
 
 pub(super) fn event(stored: &Stored) -> v1::Event {
     let event = &stored.event;

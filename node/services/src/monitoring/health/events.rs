@@ -4,11 +4,11 @@
 use super::Timeline;
 use super::observation::{Event, Kind, Observation, ObservedMember, changes};
 use crate::about::About;
+use crate::monitoring::claims::causes::MEMBER_SILENT;
+use crate::monitoring::finding::{Finding, Scope};
+use crate::monitoring::findings::{Findings, Parts};
 use plantao_message::{code, text};
-use plantao_node_data::images::keeping::Keeper;
-use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::Link;
-use plantao_proto::admin::v1;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -21,9 +21,6 @@ pub(crate) const EVENTS_MAX: usize = 1_000;
 const PAUSE: Duration = Duration::from_secs(1);
 /// A node that has not answered for so long is silent; one lost answer is nothing to tell.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
-
-/// Asks for the warnings of now.
-pub type Warnings = Arc<dyn Fn() -> Vec<v1::Warning> + Send + Sync>;
 
 /// An event with its sequence number and time.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -94,24 +91,18 @@ impl EventRing {
 }
 
 /// Looks every second what changed, for as long as the node runs.
-pub async fn watch_events(
-    requests: Requests,
-    about: About,
-    keeper: Keeper,
-    warnings: Warnings,
-    timeline: Timeline,
-    ring: EventRing,
-) {
+pub async fn watch_events(findings: Findings, timeline: Timeline, ring: EventRing) {
+    let Parts { requests, about, .. } = &*findings.parts;
     let mut tick = tokio::time::interval(PAUSE);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tick.tick().await;
         let before = ring.seen().clone();
         let last_leader = before.as_ref().and_then(|before| before.leader_last);
-        let now = picture(&requests, &about, &keeper, &warnings(), &timeline, last_leader);
+        let now = picture(&findings, &timeline, last_leader);
         let at_ms = requests.clock().now().millis();
         match &before {
-            None => ring.push(at_ms, Event { kind: Kind::Started, node: us(&about), ..Event::default() }),
+            None => ring.push(at_ms, Event { kind: Kind::Started, node: us(about), ..Event::default() }),
             Some(before) => changes(before, &now).into_iter().for_each(|event| {
                 log(&event);
                 ring.push(at_ms, event);
@@ -135,14 +126,8 @@ fn us(about: &About) -> (u64, String) {
     (about.node.node.0, about.node.name.clone())
 }
 
-fn picture(
-    requests: &Requests,
-    about: &About,
-    keeper: &Keeper,
-    warnings: &[v1::Warning],
-    timeline: &Timeline,
-    leader_last: Option<u64>,
-) -> Observation {
+fn picture(findings: &Findings, timeline: &Timeline, leader_last: Option<u64>) -> Observation {
+    let Parts { requests, about, keeper, .. } = &*findings.parts;
     let (status, now) = (requests.consensus().status(), Instant::now());
     timeline.note(now, status.last_index);
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
@@ -154,6 +139,22 @@ fn picture(
     let emergencies = requests.unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
         ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
     });
+    // Rows that cannot be read stop the node.
+    let report = findings.recent().ok();
+    let faults = report.iter().flat_map(|report| findings.open_faults(report));
+    // A silent node has an event of its own, and each node reports itself.
+    let is_news = |one: &&Finding| {
+        let is_ours = match one.kind.scope {
+            Scope::Unspecified => one.node == status.node,
+            Scope::Leader => status.leads() || status.leader.is_none(),
+            Scope::Anyone => true,
+        };
+        is_ours && ![0, MEMBER_SILENT.code].contains(&one.kind.code)
+    };
+    let warning = |one: &Finding| {
+        let [what, _] = one.sentences();
+        (Observation::warning_key(one.kind.code, &what.english()), what)
+    };
     Observation {
         us: status.node,
         term: status.term,
@@ -165,14 +166,7 @@ fn picture(
         sealed: about.node.keyed.then(|| requests.keyring().is_sealed()),
         certificates: about.certificate.borrow().generation,
         bad: keeper.own_directory().map_or(0, |directory| directory.bad),
-        warnings: warnings
-            .iter()
-            .map(|v1::Warning { code, message, help, case, values }| {
-                let what = |lang| plantao_text::warnings::lines(lang, *code, (case, values), [message, help]).0;
-                (Observation::warning_key(*code, message), plantao_text::cases::in_both_languages(what))
-            })
-            .chain(emergencies)
-            .collect(),
+        warnings: faults.filter(is_news).map(warning).chain(emergencies).collect(),
         sensitive: super::sensitive::recent(requests),
     }
 }

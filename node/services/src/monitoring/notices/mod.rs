@@ -21,10 +21,8 @@ mod troubles;
 mod without_majority;
 pub(crate) mod wording;
 
-pub(crate) use outbox::overdue;
 pub(crate) use own_path::monitor_origin;
 pub use settings::NoticeSettings;
-pub(crate) use troubles::Warnings;
 
 use crate::lock::Locks;
 use crate::monitoring::board::Fact;
@@ -32,7 +30,7 @@ use crate::monitoring::claims::Claims;
 use crate::monitoring::links;
 use crate::monitoring::outages::{Outages, earlier};
 use crate::monitoring::pages::Pages;
-use crate::monitoring::todo::Todo;
+use crate::monitoring::todo::{Reader, Todo};
 use downtime::{Downtime, Seen};
 use plantao_client_core::identity::Identity;
 use plantao_domain::archive::active_mail;
@@ -63,7 +61,6 @@ pub struct Notices {
     pub locks: Locks,
     pub claims: Claims,
     pub todo: Todo,
-    pub warnings: Warnings,
     pub zone: Zone,
     pub after: Duration,
     /// Holds an incident that began without a majority.
@@ -241,7 +238,7 @@ impl Notices {
 
     async fn report(&self, period: Interval) -> Result<(String, String), Error> {
         let month = self.zone.local(period.start).strftime("%m/%Y").to_string();
-        Ok(say::report(&month, &self.todo.report(period).await?.monthly_lines()))
+        Ok(say::report(&month, &self.todo.report(Reader::Owner, period).await?.monthly_lines()))
     }
 
     async fn queue(&self, seen: Option<Incident>, incident: Incident, notice: Option<Notice>) -> Result<(), Error> {
@@ -268,7 +265,7 @@ fn nodes_of(topic: &str) -> impl Iterator<Item = u64> {
     let mut parts = topic.split('-');
     let count = match parts.next() {
         Some("link") => 2,
-        Some("silent" | "alone" | "node" | "page" | "mail") => 1,
+        Some("silent" | "failed" | "alone" | "node" | "page" | "mail") => 1,
         _ => 0,
     };
     parts.take(count).filter_map(|number| number.parse().ok())

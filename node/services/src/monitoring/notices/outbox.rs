@@ -2,16 +2,13 @@
 
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
-use crate::monitoring::outages::earlier;
+use crate::monitoring::mail_check::is_overdue;
 use plantao_domain::archive::active_mail;
 use plantao_domain::notices::{NoteSent, NoteServed, Notice};
 use plantao_domain::{ClusterTime, Command, rows};
-use plantao_node_data::requests::{Error, Requests, propose_as_node};
-use std::time::Duration;
+use plantao_node_data::requests::{Error, propose_as_node};
 use tokio::time::Instant;
 use tracing::{debug, warn};
-
-const OVERDUE_AFTER: Duration = Duration::from_secs(300);
 
 impl Notices {
     pub(super) async fn deliver(&self) {
@@ -79,20 +76,6 @@ impl Notices {
         });
         Ok(outbox)
     }
-}
-
-/// How many notices wait for the current mail server, if the oldest has waited too long.
-pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
-    let view = &**requests.state();
-    let mut outbox =
-        active_mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
-    // The usual reason to replace a server is that it is gone.
-    outbox.retain(|notice| notice.former_mail.is_none());
-    is_overdue(outbox.first()?, requests.consensus().time()).then_some(outbox.len())
-}
-
-fn is_overdue(notice: &Notice, now: ClusterTime) -> bool {
-    notice.at < earlier(now, OVERDUE_AFTER)
 }
 
 /// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.

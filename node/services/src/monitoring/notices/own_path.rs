@@ -2,6 +2,7 @@
 
 use super::smtp;
 use super::{LOOK_EVERY, Notices};
+use crate::monitoring::claims::causes;
 use crate::monitoring::links;
 use crate::monitoring::mail_check::Attempt;
 use anyhow::{anyhow, ensure};
@@ -12,7 +13,6 @@ use plantao_domain::archive::{active_mail, is_mail_held};
 use plantao_domain::notices::Notice;
 use plantao_message::Phrase;
 use plantao_node_base::config::address::is_loopback;
-use plantao_text::claims::causes;
 use plantao_text::notices as say;
 use std::io::ErrorKind::ConnectionRefused;
 use std::time::Duration;

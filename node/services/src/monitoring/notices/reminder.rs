@@ -3,7 +3,7 @@
 //! The leader reads the list once a day. It writes if an item is new, and once a week while any is left.
 
 use super::{Notices, REPORT};
-use crate::monitoring::todo::{for_owner, needs_reminder};
+use crate::monitoring::todo::Item;
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::notices::{Incident, Notice};
 use plantao_domain::{ClusterTime, rows};
@@ -29,10 +29,11 @@ impl Notices {
             return Ok(());
         }
         let items =
-            Vec::from_iter(self.todo.items(Lang::PtBr).await?.into_iter().filter(needs_reminder).take(ITEMS_MAX));
-        row.title = Vec::from_iter(items.iter().map(|item| item.id.as_str())).join(" ");
+            Vec::from_iter(self.todo.items(Lang::PtBr).await?.into_iter().filter(Item::needs_reminder).take(ITEMS_MAX));
+        row.title = Vec::from_iter(items.iter().map(|item| item.wire.id.as_str())).join(" ");
         let notice = (!is_reported && is_due(&last, &row.title, now)).then(|| {
-            let (subject, body) = say::left_to_do(items.iter().map(|item| (for_owner(item), item.remedy.as_str())));
+            let (subject, body) =
+                say::left_to_do(items.iter().map(|item| (item.for_owner(), item.wire.remedy.as_str())));
             Notice { id: format!("{TOPIC}.{}", now.millis()), at: now, subject, body, ..Notice::default() }
         });
         if notice.is_none() && !is_reported {

@@ -1,35 +1,27 @@
-//! Finds the problems that deserve an e-mail. The leader reports the network, and each node reports itself.
+//! Chooses the findings that get an e-mail now, by their kinds' rules. The leader reports the cluster, and each node reports itself.
 
 use super::stalled::{DeliveryWatch, Waiting};
 use super::{Notices, nodes_of};
+use crate::door::readiness::DOOR_UNREACHED;
+use crate::monitoring::claims::causes::MAIL_FAILS;
 use crate::monitoring::claims::{Judged, State};
+use crate::monitoring::finding::{Finding, Mail};
+use crate::monitoring::findings::node::UNDELIVERED_WORK;
 use crate::monitoring::outages::earlier;
-use crate::monitoring::pages::Reach;
+use crate::monitoring::pages::{PAGE_SILENT, Reach};
 use crate::monitoring::signs::Sign;
-use crate::monitoring::warnings::{self, Warning};
-use crate::monitoring::{links, mail_check, sources, todo, units};
+use crate::monitoring::{links, mail_check};
 use plantao_domain::{NodeId, rows};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_node_raft::consensus::{Link, MemberStatus, Status};
-use plantao_text::Lang;
-use plantao_text::cases::Case;
+use plantao_node_raft::consensus::{MemberStatus, Status};
 use plantao_text::claims::Claim;
-use plantao_text::claims::causes::{self, Cause, Weight};
 use plantao_text::notices::Trouble;
-use plantao_text::warnings::{DOOR_UNREACHED, Kind, Mail};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// An operator starts a node some time after it has joined.
 const FIRST_START_WITHIN: Duration = Duration::from_secs(3_600);
-
-/// After a power cut, a large node on a slow disk verifies its rows for minutes.
-const VERIFIES_WITHIN: Duration = Duration::from_secs(600);
-
-/// This node's warnings, the muted ones too.
-pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
 
 pub(super) struct Found {
     pub(super) trouble: Trouble,
@@ -53,25 +45,27 @@ pub(super) struct TroubleScan<'a> {
 impl<'a> TroubleScan<'a> {
     pub(super) fn of(notices: &'a Notices, delivery: &mut DeliveryWatch) -> Result<Self, Error> {
         let (requests, status) = (&notices.requests, notices.requests.consensus().status());
-        let (own, name) = (format!("node-{}-", status.node), links::name(&status, status.node));
-        let mut scan =
-            Self { notices, status, troubles: BTreeMap::new(), watched: vec![own.clone()], muted: BTreeSet::new() };
-        let policy = requests.lead_policy()?;
+        let (report, policy) = (notices.todo.collector.findings.recent()?, requests.lead_policy()?);
+        let watched = vec![format!("node-{}-", status.node)];
+        let mut scan = Self { notices, status, troubles: BTreeMap::new(), watched, muted: BTreeSet::new() };
         if !policy.is_maintained(notices.now()) {
-            scan.add_pages(&name);
-            // Every node keeps count, so that a new leader does not begin at zero.
-            scan.add_computers()?;
+            scan.add_pages();
+            scan.add_claims(&report.claims);
             if scan.status.leads() {
-                scan.watched.extend(["network-", "silent-", "link-", "mail-"].map(str::to_owned));
-                scan.add_duties()?;
+                scan.watched.extend(["network-", "silent-", "failed-", "link-", "mail-"].map(str::to_owned));
             }
         }
-        scan.add_warnings(&own, &name);
-        match delivery.overdue_for(waiting(requests)?, Instant::now()) {
-            Some(overdue) if overdue >= notices.after => {
-                scan.add(own + "outbox", Trouble::outbox_stalled(&name)).lasting = overdue
+        for finding in &report.all {
+            // Every node keeps count of the others' absence, so that a new leader does not begin at zero.
+            let is_counted = !policy.is_maintained(notices.now()) && !finding.topic().starts_with("node-");
+            if finding.urgency().is_some() && (is_counted || scan.covers(&finding.topic())) {
+                scan.add_finding(finding, &report.all)?;
             }
-            Some(_) => scan.mute(own + "outbox"),
+        }
+        let undelivered = scan.own(UNDELIVERED_WORK.with([&0, &0]));
+        match delivery.overdue_for(waiting(requests)?, Instant::now()) {
+            Some(overdue) if overdue >= notices.after => scan.add(undelivered.topic(), &undelivered).lasting = overdue,
+            Some(_) => scan.mute(undelivered.topic()),
             None => {}
         }
         if let Some(node) = policy.maintained_node(notices.now()) {
@@ -84,7 +78,7 @@ impl<'a> TroubleScan<'a> {
     fn mute_absence(&mut self, node: u64) {
         let has_gateway = self.status.member(node).is_some_and(|member| !member.member.keyed);
         let follows = |topic: &String, _: &mut Found| match topic.split('-').next() {
-            Some("silent" | "link" | "page") => nodes_of(topic).any(|named| named == node),
+            Some("silent" | "failed" | "link" | "page") => nodes_of(topic).any(|named| named == node),
             Some("node") => has_gateway && topic.ends_with(&format!("-{}", DOOR_UNREACHED.code)),
             _ => false,
         };
@@ -95,24 +89,48 @@ impl<'a> TroubleScan<'a> {
         self.watched.iter().any(|start| topic.starts_with(start))
     }
 
-    fn add(&mut self, topic: String, trouble: Trouble) -> &mut Found {
-        self.troubles.entry(topic).or_insert(Found { trouble, lasting: Duration::ZERO, patience: self.notices.after })
+    fn own(&self, finding: Finding) -> Finding {
+        finding.about(self.status.node, &links::name(&self.status, self.status.node))
+    }
+
+    fn add(&mut self, topic: String, finding: &Finding) -> &mut Found {
+        let found = || Found { trouble: finding.letter(), lasting: finding.lasting, patience: self.notices.after };
+        self.troubles.entry(topic).or_insert_with(found)
     }
 
     fn mute(&mut self, topic: String) {
         self.muted.insert(topic);
     }
 
-    fn add_pages(&mut self, name: &str) {
+    fn add_finding(&mut self, finding: &Finding, all: &[Finding]) -> Result<(), Error> {
+        let is_cause = |other: &Finding| {
+            let is_about = (other.kind.claim, &other.subject) == (finding.kind.claim, &finding.subject);
+            is_about && !other.kind.is_symptom && other.kind.mail == Mail::Sent
+        };
+        let is_muted = finding.is_hidden
+            || (finding.kind.is_symptom && all.iter().any(is_cause))
+            || self.notices.todo.collector.findings.is_accepted(finding)
+            || (finding.topic().starts_with("silent-") && self.awaits_first_start(finding.node)?);
+        match finding.kind.mail {
+            Mail::Separately | Mail::Reminded | Mail::NotSent => {}
+            _ if is_muted => self.mute(finding.topic()),
+            Mail::After(seconds) if finding.lasting < Duration::from_secs(seconds) => self.mute(finding.topic()),
+            Mail::Sent | Mail::After(_) => _ = self.add(finding.topic(), finding),
+            Mail::AtOnce => self.add(finding.topic(), finding).patience = Duration::ZERO,
+        }
+        Ok(())
+    }
+
+    fn add_pages(&mut self) {
         let (topics, notices) = (format!("page-{}-", self.status.node), self.notices);
         for (address, reach) in notices.claims.reach() {
             let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
             match reach {
                 Reach::Confirmed(_) | Reach::Unchecked => {}
                 Reach::Awaited => self.mute(topic),
-                Reach::LostAddress(cause) => _ = self.add(topic, of_claim(Claim::Reached, name, &cause)),
+                Reach::LostAddress(cause) => _ = self.add(topic, &self.own(cause)),
                 Reach::Late(lasting) | Reach::Silent(lasting) => {
-                    let found = self.add(topic, Trouble::silent_page(name, &address));
+                    let found = self.add(topic, &self.own(PAGE_SILENT.with([&address])));
                     (found.lasting, found.patience) = (lasting, notices.after.max(notices.pages.silence_max()));
                 }
             }
@@ -120,126 +138,36 @@ impl<'a> TroubleScan<'a> {
         self.watched.push(topics);
     }
 
-    fn add_computers(&mut self) -> Result<(), Error> {
-        let (claims, consensus) = (&self.notices.claims, self.notices.requests.consensus());
-        let (judged, links) = (claims.of_computers()?, links::known(consensus, &self.status));
-        let topology = links::topology(consensus, &self.status, &links);
-        self.add_cut_links(&links, || Vec::from_iter(topology.hubs().iter().map(|hub| hub.node)));
-        let can_report = judged.iter().any(|one| one.claim == Claim::Mail && one.state.cause().is_none());
-        for one in &judged {
-            let Some(cause) = one.state.cause().filter(|cause| cause.kind.weight != Weight::Limit) else { continue };
-            let (silent, mail) = (format!("silent-{}", one.node), format!("mail-{}", one.node));
+    /// A node's incidents end only when its claims hold again, and not when one cause gives way to another.
+    fn add_claims(&mut self, claims: &[Judged]) {
+        let can_report = claims.iter().any(|one| one.claim == Claim::Mail && one.state.cause().is_none());
+        for one in claims {
+            let Some(cause) = one.finding().filter(|_| one.wire().standing() != "limit") else { continue };
             match (one.claim, &one.state) {
-                (Claim::Saves, _) if !self.is_reported_otherwise(one, &links)? => {
-                    let is_unit = self.status.member(one.node).is_some_and(|member| member.member.keyed);
-                    let trouble = if one.state.is_due_to(&[&causes::SILENT]) {
-                        let spare = topology.clone().with_unfit(claims.unproved(&self.status)?).spare().unwrap_or(0);
-                        (if is_unit { Trouble::silent_unit } else { Trouble::silent_off_site })(&one.subject, spare)
-                    } else {
-                        of_claim(one.claim, &one.subject, cause)
-                    };
-                    let found = self.add(silent, trouble);
-                    found.lasting = one.lasting;
-                    // The outages in the log have used the patience up.
-                    if one.state.is_due_to(&[&causes::RESTARTS, &causes::FLAPS]) {
-                        found.patience = Duration::ZERO;
-                    }
-                }
                 (Claim::Mail, State::Fails(_)) if can_report => {
-                    self.add(mail, of_claim(one.claim, &one.subject, cause)).patience = mail_check::PATIENCE;
+                    self.add(cause.topic(), &cause).patience = mail_check::PATIENCE;
                 }
-                (Claim::Mail, _) => self.mute(mail),
+                (Claim::Mail, _) => self.mute(MAIL_FAILS.with([]).about(one.node, &one.subject).topic()),
                 // A unit is back only when its staff reach it too.
-                _ => self.mute(silent),
+                (Claim::Saves | Claim::Reached, _) => {
+                    self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", one.node)))
+                }
+                _ => {}
             }
         }
-        Ok(())
     }
 
-    /// Whether the failure of a computer has another e-mail, or is part of its start.
-    fn is_reported_otherwise(&self, saves: &Judged, links: &[Link]) -> Result<bool, Error> {
-        let (notices, state) = (self.notices, &saves.state);
-        // A replacement has the name of the lost computer, so the end of its wait would read as the return of that one.
-        let joined_at = rows::node(notices.requests.view(), NodeId(saves.node))?.map(|row| row.joined_at);
-        let has_stored = notices
-            .requests
-            .consensus()
-            .reachability()
-            .offers(saves.node, std::time::Instant::now())
-            .is_some_and(|(signs, _)| signs & Sign::Stores as u32 != 0);
+    /// A replacement has the name of the lost server, so the end of its wait would read as the return of that one.
+    fn awaits_first_start(&self, node: u64) -> Result<bool, Error> {
+        let requests = &self.notices.requests;
+        let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);
+        let offers = requests.consensus().reachability().offers(node, std::time::Instant::now());
+        let has_stored = offers.is_some_and(|(signs, _)| signs & Sign::Stores as u32 != 0);
         let has_never_run =
             |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
-        let is_new = joined_at > Some(earlier(notices.now(), FIRST_START_WITHIN))
-            && self.status.member(saves.node).is_some_and(has_never_run);
-        let is_stranded = links
-            .iter()
-            .any(|link| (link.from, link.to) == (self.status.node, saves.node) && link.cut && !link.reachable);
-        let has_warning = state.is_due_to(&[&causes::BAD_DISK, &causes::DISKS_FULL, &causes::NO_KEY]);
-        let is_of_network = state.is_due_to(&[&causes::NETWORK_FLAPS, &causes::NO_MAJORITY]);
-        Ok(is_new
-            || is_stranded
-            || is_of_network
-            || (state.is_due_to(&[&causes::STARTING]) && saves.lasting < VERIFIES_WITHIN)
-            || (has_warning && notices.claims.has_explanations()))
+        Ok(joined_at > Some(earlier(self.notices.now(), FIRST_START_WITHIN))
+            && self.status.member(node).is_some_and(has_never_run))
     }
-
-    fn add_cut_links(&mut self, links: &[Link], hubs: impl Fn() -> Vec<u64>) {
-        for (link, _) in links::cut_pairs(links) {
-            let (one, other, name) =
-                (link.from.min(link.to), link.from.max(link.to), |node| links::name(&self.status, node));
-            let is_lost = |own: &&Link| {
-                own.from == self.status.node
-                    && [one, other] == [own.from.min(own.to), own.from.max(own.to)]
-                    && !own.reachable
-            };
-            let trouble = Trouble::cut_link(
-                [&name(one), &name(other)],
-                links.iter().find(is_lost).map(|own| name(own.to)).as_deref(),
-                &Vec::from_iter(hubs().into_iter().map(name)),
-            );
-            // A node that returns reaches its peers one by one, so the age of this link's silence says nothing of the link.
-            self.add(format!("link-{one}-{other}"), trouble);
-        }
-    }
-
-    fn add_warnings(&mut self, own: &str, name: &str) {
-        let accepted = todo::accepted_ids(&self.notices.requests);
-        for warning in (self.notices.warnings)() {
-            let (code, kind) = (warning.code, Kind::of_code(warning.code));
-            let (topic, node) = match kind.is_of_network() {
-                true => (format!("network-{code}-{:08x}", warnings::subject(&warning)), None),
-                false => (format!("{own}{code}"), Some(name)),
-            };
-            if warnings::is_muted(&warning, self.status.node, &accepted) {
-                self.mute(topic);
-            } else if kind.mail == Mail::Sent && self.covers(&topic) {
-                self.add(topic, Trouble::worded(node, code, &warnings::lines(Lang::PtBr, &warning)));
-            }
-        }
-    }
-
-    /// Work that waits for people.
-    fn add_duties(&mut self) -> Result<(), Error> {
-        let requests = &self.notices.requests;
-        let topic = |kind: &str, name: &str| format!("network-{kind}-{:08x}", crc32fast::hash(name.as_bytes()));
-        if !requests.unreviewed_emergencies()?.is_empty() {
-            self.add("network-emergency".to_owned(), Trouble::emergency());
-        }
-        for (unit, _) in units::with_pending_items(requests.view())? {
-            self.add(topic("pending", &unit), Trouble::pending_items(&unit));
-        }
-        for name in sources::late(requests)? {
-            self.add(topic("source", &name), Trouble::late_source(&name));
-        }
-        for left in sources::left_out(requests)? {
-            self.add(topic("left-out", &left.source), Trouble::incomplete_import(&left));
-        }
-        Ok(())
-    }
-}
-
-fn of_claim(claim: Claim, name: &str, cause: &Case<Cause>) -> Trouble {
-    Trouble::claim(claim, name, &causes::lines(Lang::PtBr, cause.kind.name, &cause.values))
 }
 
 fn waiting(requests: &Requests) -> Result<Waiting, Error> {

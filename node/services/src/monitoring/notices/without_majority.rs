@@ -7,6 +7,7 @@
 
 use super::Notices;
 use super::courier::Courier;
+use crate::monitoring::claims::causes::CANNOT_RUN;
 use crate::monitoring::claims::steadiness::Recent;
 use crate::monitoring::outages::earlier;
 use plantao_domain::archive::active_mail;
@@ -138,5 +139,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
         }
     }
     // A node that has a leader and only catches up is no news.
-    Ok(status.leader.is_none().then(|| Trouble::no_majority(&own.member.name, &names)))
+    let report = notices.todo.collector.findings.recent()?;
+    let failures = report.all.iter().filter(|one| one.is(&CANNOT_RUN)).map(|one| one.letter().title);
+    Ok(status.leader.is_none().then(|| Trouble::no_majority(&own.member.name, &names, &Vec::from_iter(failures))))
 }

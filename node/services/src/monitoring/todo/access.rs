@@ -1,63 +1,53 @@
-//! What is left to do so that only the right people reach the data: locks, logins that wait, and secrets that outlive their holder.
+//! What is left to do so that only the right people reach the data: logins that wait, and secrets that outlive their holder.
 
-use super::duties::is_done_since;
-use super::list::List;
-use super::list::Urgency::{Soon, Today};
+use super::duties::add_step;
 use crate::monitoring::board::Fact;
+use crate::monitoring::finding::{Finding, kinds};
 use plantao_client_core::identity::{Identity, Kind};
-use plantao_domain::archive::{REAL_CLUSTER, is_mail_held};
+use plantao_domain::archive::is_mail_held;
 use plantao_domain::people::programs::programs;
 use plantao_domain::people::{trusts_router, waiting_managers};
 use plantao_domain::rows::{CertificateRow, Validity};
-use plantao_domain::{View, ViewFault, layout, lock, rows};
+use plantao_domain::{View, ViewFault, layout, rows};
+use plantao_message::{Text, text};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::say;
-use plantao_text::todo::ROUTER_USERS;
 
-pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
-    let (view, lang, now) = (requests.view(), list.lang, requests.time_of_day()?);
-    add_unlocked_units(list, view)?;
-    add_orphaned_keys(list, view)?;
+kinds! {
+    ORPHANED_KEY(key, maker, serial, id): Task(Today) => { scope: Leader, id: "key-{id}", task: tasks::ORPHANED_KEY };
+    PROGRAM_SECRETS(count): Task(Today) => { scope: Leader, id: "program-secrets", task: tasks::PROGRAM_SECRETS };
+    MANAGER_WAITS(): Task(Today) => { scope: Leader, id: "manager-waits", mail: NotSent, task: tasks::MANAGER_WAITS };
+    REAL_CLUSTER(): Task(Today) => {
+        scope: Leader, id: plantao_domain::archive::REAL_CLUSTER, settle: Tick, task: tasks::MAIL_HELD,
+    };
+    READMISSION(count): Task(Today) => { scope: Leader, id: "readmission", task: tasks::READMISSION };
+    ROUTER_USER(name, address): Task(Soon) => {
+        scope: Leader, id: plantao_text::todo::ROUTER_USERS, settle: Tick, mail: NotSent, task: tasks::LISTED,
+    };
+}
+
+pub(super) fn add(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+    let (view, now) = (requests.view(), requests.time_of_day()?);
+    add_orphaned_keys(found, view)?;
     let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
-    if count > 0 {
-        list.add("program-secrets", Today, &say!(lang, "todo-program-secrets", count));
-    }
-    if !waiting_managers(view)?.is_empty() {
-        list.add("manager-waits", Today, &say!(lang, "todo-manager-waits"));
-    }
-    if is_mail_held(view)? {
-        list.add(REAL_CLUSTER, Today, &say!(lang, "todo-real-cluster")).may_tick = true;
-    }
+    found.extend((count > 0).then(|| PROGRAM_SECRETS.with([&count])));
+    found.extend((!waiting_managers(view)?.is_empty()).then(|| MANAGER_WAITS.with([])));
+    found.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.with([])));
     let people = rows::people(view)?;
     let count = people.iter().filter(|row| row.awaits_readmission()).count();
-    if count > 0 {
-        list.add("readmission", Today, &say!(lang, "todo-readmission", count));
-    }
+    found.extend((count > 0).then(|| READMISSION.with([&count])));
     let asks_nobody = !trusts_router(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
         let Some((address, at)) = Fact::RouterUser(row.id).read(view)? else { continue };
-        if !is_done_since(view, ROUTER_USERS, at)? {
-            let name = requests.profile(row).map_or_else(|_| say!(lang, "claim-somebody"), |profile| profile.name);
-            list.add(ROUTER_USERS, Soon, &say!(lang, "todo-router-user", name, address)).may_tick = true;
-        }
-    }
-    Ok(())
-}
-
-fn add_unlocked_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
-    let staying = layout::staying_sites(view)?;
-    for (node, row) in rows::every_node(view)? {
-        let (id, is_unit) = (format!("unlocked-{node}"), row.description.keyed && staying.contains_key(&node));
-        if is_unit && lock::rows::lock(view, node)?.is_none() && !is_done_since(view, &id, row.joined_at)? {
-            list.add(id, Today, &say!(list.lang, "todo-unlocked", name = row.description.name)).may_tick = true;
-        }
+        let name =
+            requests.profile(row).map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
+        add_step(found, view, ROUTER_USER.with([&name, &address]), at)?;
     }
     Ok(())
 }
 
 /// The keys of programs that an operator has made who has no certificate any more. The operator's certificate on a server leaves with
 /// that server, whose own item covers a theft.
-fn add_orphaned_keys(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
+fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let (all, clock, staying) = (rows::certificates(view)?, rows::lease_clock(view)?, layout::staying_sites(view)?);
     let (valid, ended): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.validity(&clock) == Validity::Valid);
     let mut gone = rows::every_node(view)?;
@@ -73,14 +63,8 @@ fn add_orphaned_keys(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
         // Nodes, web apps and operators make their own keys.
         let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, Kind::Web | Kind::Operator));
         for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
-            let text = say!(
-                list.lang,
-                "todo-orphaned-key",
-                key = short(key),
-                maker = short(maker),
-                serial = key.certificate.serial
-            );
-            list.add(format!("key-{:.8}", key.certificate.serial), Today, &text);
+            let serial = &key.certificate.serial;
+            found.push(ORPHANED_KEY.with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
         }
     }
     Ok(())

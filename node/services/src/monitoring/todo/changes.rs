@@ -1,20 +1,30 @@
 //! What is left to do after a unit has moved or closed, and the inventory that the printed runbooks must match.
 
-use super::duties::is_done_since;
-use super::list::List;
-use super::list::Urgency::{Soon, Today};
+use super::duties::add_step;
 use crate::monitoring::backups::Backup;
 use crate::monitoring::board::Fact;
+use crate::monitoring::finding::{Finding, kinds};
 use plantao_client_core::identity::{Identity, Kind};
 use plantao_domain::people::programs::programs;
 use plantao_domain::{NodeId, computers, door, lock, rows};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::say;
-use plantao_text::todo::RUNBOOKS;
 use std::collections::BTreeSet;
 
-pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
-    let (view, lang) = (requests.view(), list.lang);
+kinds! {
+    RETIRED_PEOPLE(unit, count): Task(Today) => { scope: Leader, id: "retired-people-{unit}", task: tasks::LISTED };
+    RETIRED_THINGS(unit): Task(Soon) => { scope: Leader, id: "retired-{unit}", settle: Tick, task: tasks::LISTED };
+    RETIRED_SERVER(unit, name): Task(Soon) => {
+        scope: Leader, id: "retired-computer-{node}", settle: Accept, task: tasks::LISTED,
+    };
+    MOVED_BROWSERS(name, old, new): Task(Today) => {
+        scope: Leader, id: "moved-{node}", settle: Tick, task: tasks::LISTED,
+    };
+    MOVED_SCRIPT(name): Task(Today) => { scope: Leader, id: "moved-backup-{name}", task: tasks::LISTED };
+    REPRINT(): Task(Soon) => { scope: Leader, id: plantao_text::todo::RUNBOOKS, task: tasks::LISTED };
+}
+
+pub(super) fn add(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+    let view = requests.view();
     let mut retired = rows::units(view, None, rows::PAGE_ROWS_MAX)?;
     retired.retain(|(_, row)| row.retired_at.is_some());
     let mut people = rows::people(view)?;
@@ -22,47 +32,30 @@ pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
         .retain(|row| row.ended_at.is_none() && row.units.iter().all(|unit| retired.iter().any(|(id, _)| id == unit)));
     for (unit, row) in &retired {
         let (slug, count) = (&row.slug, people.iter().filter(|person| person.units.contains(unit)).count());
-        if count > 0 {
-            list.add(format!("retired-people-{slug}"), Today, &say!(lang, "change-retired-people", unit = slug, count));
-        }
-        if !is_done_since(view, &format!("retired-{slug}"), row.retired_at.unwrap_or_default())? {
-            list.add(format!("retired-{slug}"), Soon, &say!(lang, "change-retired-things", unit = slug)).may_tick =
-                true;
-        }
+        found.extend((count > 0).then(|| RETIRED_PEOPLE.with([slug, &count])));
+        add_step(found, view, RETIRED_THINGS.with([slug]), row.retired_at.unwrap_or_default())?;
     }
     for one in requests.consensus().status().members {
         let (node, name) = (NodeId(one.id), &one.member.name);
         let home = rows::home_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
-            list.add(
-                format!("retired-computer-{node}"),
-                Soon,
-                &say!(lang, "change-retired-computer", unit = unit.slug, name),
-            )
-            .may_accept = true;
+            found.push(RETIRED_SERVER.with([&unit.slug, name]).about(one.id, name));
         }
         let (addresses, at) = Fact::Page(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
-        if !is_done_since(view, &format!("moved-{node}"), at)? {
-            list.add(format!("moved-{node}"), Today, &say!(lang, "change-moved-browsers", name, old, new)).may_tick =
-                true;
-        }
+        add_step(found, view, MOVED_BROWSERS.with([name, &old, &new]).about(one.id, name), at)?;
         for row in
             computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
         {
             if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
-                list.add(
-                    format!("moved-backup-{}", row.name),
-                    Today,
-                    &say!(lang, "change-moved-computer", name = row.name),
-                );
+                found.push(MOVED_SCRIPT.with([&row.name]));
             }
         }
     }
     if let Some((printed, _)) = Fact::Printed.read(view)?
         && printed != checksum(requests)?
     {
-        list.add(RUNBOOKS, Soon, &say!(lang, "change-reprint"));
+        found.push(REPRINT.with([]));
     }
     Ok(())
 }

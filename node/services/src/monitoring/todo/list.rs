@@ -1,88 +1,106 @@
-//! The list while it is collected: it joins equal items, notes acceptances, and sorts.
+//! Words the findings for one reader: it joins equal items, notes acceptances, and sorts. It judges nothing.
 
+use super::access::ROUTER_USER;
+use super::duties::{CERTIFICATES_EXPIRED, UNREADY_BROWSER};
+use super::table::kind_named;
+use crate::monitoring::finding::{Kind, Mail, Settle, Urgency, may_accept};
+use plantao_domain::todo::remarks;
 use plantao_message::Phrase;
-pub(super) use plantao_proto::admin::v1::{TodoItem as Item, Urgency};
-pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
-use plantao_text::warnings::{Kind, Mail};
-use plantao_text::{Lang, todo as say};
+use plantao_node_data::requests::{Error, Requests};
+use plantao_proto::admin::v1::{TodoItem, Warning};
+use plantao_text::Lang;
 
-pub(super) struct List {
-    pub(super) lang: Lang,
-    items: Vec<Item>,
+/// One entry of the list.
+pub(crate) struct Item {
+    pub(crate) wire: TodoItem,
+    pub(crate) kind: &'static Kind,
+    pub(super) is_fault: bool,
+    /// The nodes that it is about, also if its sentence names them.
+    pub(super) about: Vec<String>,
 }
 
-impl List {
-    pub(super) const fn new(lang: Lang) -> Self {
-        Self { lang, items: Vec::new() }
-    }
-
-    /// `text` is a sentence of [`say::items`].
-    pub(super) fn add(&mut self, id: impl Into<String>, urgency: Urgency, text: &str) -> &mut Item {
-        let (what, remedy) = text.split_once('\n').unwrap_or((text, ""));
-        self.add_parts(id.into(), urgency, what, remedy)
-    }
-
-    /// Gives the item, which may have been there already.
-    pub(super) fn add_parts(&mut self, id: String, urgency: Urgency, what: &str, remedy: &str) -> &mut Item {
-        let at = self.items.iter().position(|item| item.id == id && item.what == what).unwrap_or_else(|| {
-            let (what, remedy, may_accept) = (what.to_owned(), remedy.to_owned(), urgency == Urgency::Risk);
-            self.items.push(Item { id, urgency: urgency.into(), what, remedy, may_accept, ..Item::default() });
-            self.items.len() - 1
-        });
-        &mut self.items[at]
-    }
-
-    pub(super) fn has(&self, id: &str) -> bool {
-        self.items.iter().any(|item| item.id == id)
-    }
-
-    pub(super) fn accept(&mut self, id: &str, reason: &str, until_ms: i64) {
-        for item in self.items.iter_mut().filter(|item| item.id == id && item.may_accept) {
-            (item.accepted_because, item.accepted_until_ms) = (reason.to_owned(), until_ms);
+/// `findings` have the most urgent first.
+pub(super) fn of(lang: Lang, findings: &[Warning], requests: &Requests) -> Result<Vec<Item>, Error> {
+    let mut items: Vec<Item> = Vec::new();
+    for finding in findings {
+        let new = Item::new(lang, finding);
+        match items.iter_mut().find(|known| (&known.wire.id, &known.wire.what) == (&new.wire.id, &new.wire.what)) {
+            Some(known) => {
+                known.wire.nodes.extend(new.wire.nodes);
+                known.about.extend(new.about);
+            }
+            None => items.push(new),
         }
     }
-
-    pub(super) fn sorted(mut self) -> Vec<Item> {
-        let ids = Vec::from_iter(self.items.iter().map(|item| item.id.clone()));
-        // Items of one id stand together.
-        self.items.sort_by_cached_key(|item| {
-            (item.accepted_until_ms != 0, item.urgency, ids.iter().position(|id| *id == item.id))
-        });
-        self.items
+    let now = requests.consensus().time();
+    for remark in remarks(requests.view())? {
+        let Some((reason, until)) = remark.acceptance(now) else { continue };
+        for item in items.iter_mut().filter(|item| item.wire.id == remark.id && item.wire.may_accept) {
+            (item.wire.accepted_because, item.wire.accepted_until_ms) = (reason.to_owned(), until.millis());
+        }
     }
+    let ids = Vec::from_iter(items.iter().map(|item| item.wire.id.clone()));
+    // Items of one id stand together.
+    items.sort_by_cached_key(|Item { wire, .. }| {
+        (wire.accepted_until_ms != 0, wire.urgency, ids.iter().position(|id| *id == wire.id))
+    });
+    Ok(items)
 }
 
-/// Its urgency, and what is wrong where.
-pub(crate) fn for_owner(item: &Item) -> (String, String) {
-    let heading = match item.urgency() {
-        _ if item.accepted_until_ms != 0 => Phrase("todo-accepted"),
-        Urgency::Stopped => Phrase("todo-stopped"),
-        Urgency::Unconfirmed => Phrase("todo-unconfirmed"),
-        Urgency::Today | Urgency::Unspecified => Phrase("todo-today"),
-        Urgency::Soon => Phrase("todo-soon"),
-        Urgency::Risk => Phrase("todo-risk"),
-    };
-    let place = if item.nodes.is_empty() { String::new() } else { item.nodes.join(", ") + ": " };
-    (Lang::PtBr.say(heading), place + &item.what)
-}
+impl Item {
+    fn new(lang: Lang, finding: &Warning) -> Self {
+        let kind = kind_named(&finding.case);
+        let urgency = if finding.urgency() == Urgency::Unspecified { Urgency::Today } else { finding.urgency() };
+        let wire = TodoItem {
+            id: finding.id.clone(),
+            urgency: urgency.into(),
+            nodes: Vec::from_iter(finding.place().map(str::to_owned)),
+            what: lang.say(finding.problem()),
+            remedy: lang.say(finding.fix()),
+            code: finding.code,
+            may_accept: may_accept(kind, urgency),
+            may_tick: kind.settle == Settle::Tick,
+            ..TodoItem::default()
+        };
+        let about = Vec::from_iter((finding.node_id != 0).then(|| finding.subject.clone()));
+        Self { wire, kind, is_fault: !finding.is_task, about }
+    }
 
-pub(super) const OF_BROWSER: &str = "browser-";
+    /// Whether somebody still has to deal with it.
+    pub(crate) fn is_open(&self) -> bool {
+        self.wire.accepted_until_ms == 0 && self.wire.urgency() != Urgency::Limit
+    }
 
-/// No e-mail repeats an item that names a member of staff.
-pub(super) fn names_a_person(item: &Item) -> bool {
-    item.id.starts_with(OF_BROWSER) || item.id == say::ROUTER_USERS
-}
+    /// Returns its heading, and what is wrong where.
+    pub(crate) fn for_owner(&self) -> (String, String) {
+        let heading = match self.wire.urgency() {
+            _ if self.wire.accepted_until_ms != 0 => Phrase("todo-accepted"),
+            Urgency::Stopped => Phrase("todo-stopped"),
+            Urgency::Unconfirmed => Phrase("todo-unconfirmed"),
+            Urgency::Today | Urgency::Unspecified => Phrase("todo-today"),
+            Urgency::Soon => Phrase("todo-soon"),
+            Urgency::Risk => Phrase("todo-risk"),
+            Urgency::Limit => Phrase("todo-limit"),
+        };
+        let place = if self.wire.nodes.is_empty() { String::new() } else { self.wire.nodes.join(", ") + ": " };
+        (Lang::PtBr.say(heading), place + &self.wire.what)
+    }
 
-/// A known risk waits for the monthly report, and a passing state needs no e-mail.
-pub(crate) fn needs_reminder(item: &Item) -> bool {
-    let is_told = match item.code {
-        0 => ["silent-", "claim-", "emergencies", "incomplete", "manager-waits"]
-            .iter()
-            .any(|start| item.id.starts_with(start)),
-        code => Kind::of_code(code).mail != Mail::Reminded,
-    };
-    !is_told
-        && !names_a_person(item)
-        && item.accepted_until_ms == 0
-        && matches!(item.urgency(), Urgency::Today | Urgency::Soon)
+    /// No e-mail repeats an item that names a member of staff.
+    pub(super) fn names_a_person(&self) -> bool {
+        [UNREADY_BROWSER.name, ROUTER_USER.name].contains(&self.kind.name)
+    }
+
+    pub(super) fn is_about_a_certificate(&self) -> bool {
+        let is_deadline =
+            ["deadline-certificate", "deadline-lease"].iter().any(|start| self.wire.id.starts_with(start));
+        is_deadline || self.kind.name == CERTIFICATES_EXPIRED.name || self.kind.check.starts_with("D07")
+    }
+
+    /// A known risk waits for the monthly report.
+    pub(crate) fn needs_reminder(&self) -> bool {
+        self.kind.mail == Mail::Reminded
+            && self.is_open()
+            && matches!(self.wire.urgency(), Urgency::Today | Urgency::Soon)
+    }
 }

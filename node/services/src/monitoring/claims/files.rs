@@ -1,0 +1,98 @@
+//! Counts the files that are at fewer than two sites.
+//!
+//! A file is acknowledged only once two sites have it, so the count changes only when a node's image directory comes or goes.
+//! The rows are therefore read after such a change, again while files are at risk, and otherwise once a day.
+
+use super::state::State::{self, Fails};
+use super::{Claims, causes};
+use crate::monitoring::signs::Sign;
+use plantao_domain::images::{Copies, Holders, ImageStatus, SITES_MIN};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{UploadId, View, ViewFault};
+use plantao_node_base::work::blocking;
+use plantao_text::claims::Claim;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+const COUNT_EVERY: Duration = Duration::from_secs(86_400);
+/// The pause between two counts of files at risk is this many times as long as a count takes.
+const REST_FACTOR: u32 = 10;
+
+/// The result of the last count.
+pub(super) struct Count {
+    /// The image directories that it has counted.
+    holders: Holders,
+    at_risk: usize,
+}
+
+impl Claims {
+    pub(super) async fn count_files(&self) {
+        let mut rest = Duration::ZERO;
+        loop {
+            // Rows that cannot be read stop the node.
+            let holders = self.holders().unwrap_or_default();
+            let age_max = match self.0.files.last() {
+                Some((_, last)) if last.holders != holders => Duration::ZERO,
+                Some((_, last)) if last.at_risk > 0 => rest,
+                _ => COUNT_EVERY,
+            };
+            let (state, began) = (Arc::clone(self.requests().state()), Instant::now());
+            let counting = async move {
+                let count = move || Some(Count { at_risk: at_risk(&*state, &holders).ok()?, holders });
+                blocking(count).await.ok()?
+            };
+            let was_due = self.0.files.last().is_none_or(|(age, _)| age > age_max);
+            self.0.files.refresh(age_max, counting).await;
+            if was_due {
+                rest = began.elapsed() * REST_FACTOR;
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    pub(super) fn two_sites(&self) -> Result<State, ViewFault> {
+        let sites = BTreeSet::from_iter(Holders::read(self.requests().view())?.0.into_values().map(|one| one.site));
+        let holders = self.holders()?;
+        Ok(match self.0.files.last().filter(|(_, count)| count.holders == holders) {
+            _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.with([])),
+            Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.with([&count.at_risk])),
+            Some((age, _)) => State::from_evidence(Claim::TwoSites, age),
+            None => State::without_news(),
+        })
+    }
+
+    /// A node that is switched off still has its copies. A node whose image directory fails may not.
+    fn holders(&self) -> Result<Holders, ViewFault> {
+        let status = self.consensus().status();
+        let fails = |node: u64| self.signs(&status, node).is_some_and(|signs| signs.has(Sign::RefusesImages));
+        Ok(Holders::read(self.requests().view())?.only(|node| !fails(node.0)))
+    }
+}
+
+/// The backups of other computers have a claim of their own, and an operator has accepted the loss of a given-up file.
+fn at_risk(view: &dyn View, holders: &Holders) -> Result<usize, ViewFault> {
+    let (mut count, mut after) = (0, None);
+    loop {
+        let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(count) };
+        after = Some(*last);
+        for (upload, _) in page.iter().filter(|(_, row)| row.is_committed() && !row.is_backup()) {
+            let is_at_risk = Copies::of(view, holders, *upload)?.status(holders) == ImageStatus::AtRisk;
+            count += usize::from(is_at_risk && !is_given_up(view, *upload)?);
+        }
+    }
+}
+
+fn is_given_up(view: &dyn View, upload: UploadId) -> Result<bool, ViewFault> {
+    for (_, part) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
+        for chunk in &part.chunks {
+            if rows::is_given_up(view, chunk.chunk)? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}

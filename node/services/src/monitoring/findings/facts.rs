@@ -1,0 +1,303 @@
+//! Collects the inputs of the checks of the node and of the cluster, as plain values. It reads only memory and rows.
+
+use super::Parts;
+use super::survey::Setup;
+use crate::monitoring::finding::Finding;
+use crate::monitoring::signs::Sign;
+use crate::monitoring::{links, units};
+use crate::upgrade::unserved;
+use plantao_client_core::topology::Hub;
+use plantao_client_core::transport::names;
+use plantao_domain::certificates::{Lease, Validity};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{NodeId, View, ViewFault};
+use plantao_node_data::archive;
+use plantao_node_data::images::keeping::DirectoryState;
+use plantao_node_data::requests::Error;
+use plantao_node_data::requests::outbox::{Mirror, State};
+use plantao_node_raft::consensus::peer_memory::Refused;
+use plantao_node_raft::consensus::profile::snapshot_distance;
+use plantao_node_raft::consensus::{Ahead, DiskFault, Link, MemberStatus, Status, Suspension};
+use plantao_node_raft::transport::ReloadStatus;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// The state of this node.
+#[derive(Clone)]
+pub(super) struct Node {
+    pub(super) setup: Arc<Setup>,
+    pub(super) now_seconds: i64,
+    pub(super) is_alone: bool,
+    pub(super) is_unit: bool,
+    pub(super) is_sealed: bool,
+    pub(super) has_missed_rotation: bool,
+    /// Its data has a format level that it does not serve.
+    pub(super) unserved: Option<Finding>,
+    pub(super) certificate: ReloadStatus,
+    /// How far its clock is behind the last time that a majority agreed on.
+    pub(super) clock_behind: Option<Duration>,
+    pub(super) images: Images,
+    pub(super) outbox: Outbox,
+    pub(super) journal_waiting: u64,
+    pub(super) is_journal_broken: bool,
+    pub(super) log: Log,
+    pub(super) archive: Archive,
+    pub(super) pages: usize,
+    pub(super) silent_pages: Vec<String>,
+    /// Each background task that has failed lately, and how often since the start.
+    pub(super) failed_tasks: Vec<(&'static str, u64)>,
+    pub(super) unreached_monitor: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Images {
+    /// `None` if the node has no directory that it can use.
+    pub(super) directory: Option<DirectoryState>,
+    /// The configured directory, if it is not there.
+    pub(super) missing: Option<PathBuf>,
+    pub(super) found_bad_lately: bool,
+    pub(super) without_source: u64,
+    /// The medium that the cluster has registered for this node, if any.
+    pub(super) registered_medium: Option<String>,
+    /// The other nodes on the same disk.
+    pub(super) shared_with: Vec<String>,
+}
+
+#[derive(Clone)]
+pub(super) struct Outbox {
+    pub(super) state: State,
+    pub(super) mirror: Mirror,
+    pub(super) requests: u32,
+    pub(super) files: u32,
+    /// The short name of the unit whose provisional work this node takes.
+    pub(super) home_unit: String,
+    pub(super) units_without_node: Vec<String>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Log {
+    pub(super) entries_since_snapshot: u64,
+    pub(super) entries_kept: u64,
+    /// The number of entries after which the next snapshot is due.
+    pub(super) snapshot_distance: u64,
+    pub(super) is_snapshot_damaged: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Archive {
+    pub(super) state: archive::State,
+    pub(super) has_lost_files: bool,
+    pub(super) is_over_limit: bool,
+}
+
+impl Node {
+    pub(super) fn collect(parts: &Parts, status: &Status) -> Result<Self, Error> {
+        let Parts { requests, about, keeper, survey, .. } = parts;
+        let (view, consensus, now_ms) = (requests.view(), requests.consensus(), requests.clock().now().millis());
+        let (outbox, journal) = (requests.outbox_report()?, *requests.journal().backlog().borrow());
+        let archive = about.archiver.status();
+        let mut stores = rows::stores(view, None, PAGE_ROWS_MAX)?;
+        stores.retain(|(_, row)| row.retired_at.is_none());
+        let own_store = stores.iter().find(|(node, _)| node.0 == status.node).map(|(_, row)| row);
+        let shared = stores
+            .iter()
+            .filter(|(node, row)| node.0 != status.node && own_store.is_some_and(|own| own.disk == row.disk));
+        // While its disk is bad, this node forwards its web app's calls, so it cannot tell whether the web app is silent.
+        let hears_pages = consensus.disk_fault(status.node).is_none();
+        Ok(Self {
+            setup: Arc::clone(&survey.setup),
+            now_seconds: now_ms / 1_000,
+            is_alone: status.members.len() <= 1,
+            is_unit: about.node.keyed,
+            is_sealed: requests.keyring().is_sealed(),
+            has_missed_rotation: crate::keys::has_missed_rotation(requests),
+            unserved: unserved(consensus),
+            certificate: about.certificate.borrow().clone(),
+            clock_behind: consensus.clock_behind(),
+            images: Images {
+                directory: keeper.own_directory(),
+                missing: keeper.chunks().missing().map(|path| path.to_path_buf()),
+                found_bad_lately: keeper.figures().bad_lately(),
+                without_source: keeper.figures().without_source(),
+                registered_medium: own_store.map(|own| own.medium.clone()),
+                shared_with: shared.map(|(node, _)| links::name(status, node.0)).collect(),
+            },
+            outbox: Outbox {
+                state: outbox.state,
+                mirror: outbox.mirror,
+                requests: outbox.requests,
+                files: outbox.files,
+                home_unit: outbox.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
+                units_without_node: match outbox.state {
+                    State::NoUnit if about.node.keyed => units::without_other_node(view, status)?,
+                    _ => Vec::new(),
+                },
+            },
+            journal_waiting: journal.waiting(),
+            is_journal_broken: journal.broken,
+            log: Log {
+                entries_since_snapshot: status.applied_index.saturating_sub(status.snapshot_index),
+                entries_kept: status.applied_index.saturating_sub(status.purged_index),
+                snapshot_distance: snapshot_distance(
+                    survey.setup.snapshot_entries,
+                    requests.state().count(),
+                    status.node,
+                ),
+                is_snapshot_damaged: about.snapshots.is_damaged(),
+            },
+            archive: Archive {
+                state: archive.state,
+                has_lost_files: archive.has_lost_files(now_ms),
+                is_over_limit: archive.is_over_limit,
+            },
+            pages: about.pages.states().len(),
+            silent_pages: if hears_pages { about.pages.silent() } else { Vec::new() },
+            failed_tasks: about
+                .tasks
+                .failed_lately()
+                .into_iter()
+                .map(|(task, failed)| (task.name(), failed.times))
+                .collect(),
+            unreached_monitor: about.claims.mail().unreached_monitor(),
+        })
+    }
+}
+
+/// The cluster as this node sees it.
+#[derive(Clone, Default)]
+pub(super) struct Cluster {
+    pub(super) name: String,
+    pub(super) us: u64,
+    pub(super) leader: Option<u64>,
+    pub(super) members: Vec<Member>,
+    pub(super) links: Vec<Link>,
+    /// The nodes whose failure would cut others off.
+    pub(super) hubs: Vec<Hub>,
+    /// How many more nodes may fail. `None` without a majority.
+    pub(super) spare: Option<usize>,
+    pub(super) crowded_site: Option<String>,
+    /// For how long a majority has confirmed this node's reads, or for how long it has not.
+    pub(super) is_confirmed: bool,
+    pub(super) lasting: Duration,
+    /// This node is a unit whose staff can save nothing without a majority.
+    pub(super) refuses_provisional_work: bool,
+    pub(super) may_a_unit_open: bool,
+    pub(super) is_paused: bool,
+    pub(super) writes_stall: bool,
+    pub(super) full_disks: Option<Finding>,
+    /// The silent node through which this one last reached another that is silent too.
+    pub(super) lost_relay: Option<u64>,
+    pub(super) time_ahead: Option<Ahead>,
+    pub(super) clock_skew_max: Duration,
+    /// Why this node takes no part.
+    pub(super) suspension: Option<Suspension>,
+    /// Another node says that it hears a leader.
+    pub(super) is_led_elsewhere: bool,
+    pub(super) refused: Vec<Refused>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Member {
+    pub(super) id: u64,
+    pub(super) name: String,
+    pub(super) address: String,
+    pub(super) site: String,
+    pub(super) medium: String,
+    pub(super) is_voter: bool,
+    /// It has sent signs within the last seconds, over any route.
+    pub(super) is_heard: bool,
+    /// It answers this node, and its disk takes writes.
+    pub(super) is_sound: bool,
+    /// The entries that it lacks, while it does not keep up. Only the leader knows.
+    pub(super) lag: Option<u64>,
+    pub(super) disk: Option<DiskFault>,
+    pub(super) is_disk_low: bool,
+    /// Its clock less that of this node, and by how much that may be wrong.
+    pub(super) clock: Option<(i64, Duration)>,
+    pub(super) has_failed_lookup: bool,
+    pub(super) has_lapsed_lease: bool,
+}
+
+impl Cluster {
+    pub(super) fn collect(
+        Parts { requests, about, outages, survey, .. }: &Parts,
+        status: &Status,
+    ) -> Result<Self, Error> {
+        let (consensus, claims, condition) = (requests.consensus(), &about.claims, outages.condition());
+        let (links, nodes) = (links::known(consensus, status), requests.nodes()?);
+        let ids = status.members.iter().map(|member| member.id);
+        let low_disks = BTreeSet::from_iter(consensus.disk_space().low(status.node, ids, Instant::now()));
+        let member = |one: &MemberStatus| {
+            let description = nodes.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| &row.description);
+            let (signs, is_silent) =
+                (claims.signs(status, one.id), consensus.reachability().silent_for(one.id).is_some());
+            let answers = one.id == status.node
+                || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
+            let keeps_up = signs.is_none_or(|signs| signs.has(Sign::Stores));
+            Ok::<_, Error>(Member {
+                id: one.id,
+                name: one.member.name.clone(),
+                address: one.member.peer_address.clone(),
+                site: description.map(|it| it.site.clone()).unwrap_or_default(),
+                medium: description.map(|it| it.medium.clone()).unwrap_or_default(),
+                is_voter: one.voter,
+                is_heard: signs.is_some(),
+                is_sound: answers && !consensus.stores_nothing(one.id),
+                lag: one.matched.filter(|_| !keeps_up).map(|matched| status.last_index.saturating_sub(matched)),
+                disk: consensus.disk_fault(one.id),
+                is_disk_low: low_disks.contains(&one.id),
+                clock: one.clock.filter(|_| one.id != status.node).map(|clock| (clock.offset_ms, clock.uncertainty)),
+                has_failed_lookup: is_silent && names::has_failed(&one.member.peer_address),
+                has_lapsed_lease: is_silent && status.leads() && has_lapsed(requests.view(), NodeId(one.id))?,
+            })
+        };
+        let takes_work = matches!(requests.outbox_report()?.state, State::Ready | State::Accepting);
+        Ok(Self {
+            name: about.node.cluster_name.clone(),
+            us: status.node,
+            leader: status.leader,
+            members: status.members.iter().map(member).collect::<Result<_, _>>()?,
+            hubs: links::topology(consensus, status, &links).hubs(),
+            spare: claims.topology(status, &links)?.spare(),
+            crowded_site: claims.crowded_site(status)?,
+            is_confirmed: condition.is_confirmed,
+            lasting: condition.lasting,
+            refuses_provisional_work: about.node.keyed && !takes_work,
+            may_a_unit_open: claims.may_a_unit_open(status, &links)?,
+            is_paused: requests.lead_policy()?.is_paused(consensus.time()),
+            writes_stall: consensus.writes_stall(),
+            full_disks: claims.full_disks(status),
+            lost_relay: consensus.reachability().lost_relay(),
+            time_ahead: consensus.ahead(),
+            clock_skew_max: survey.setup.clock_skew_max,
+            suspension: consensus.recognition().suspension(),
+            is_led_elsewhere: consensus.recognition().is_led_elsewhere(),
+            refused: consensus.recognition().refused(),
+            links,
+        })
+    }
+
+    pub(super) fn member(&self, id: u64) -> Option<&Member> {
+        self.members.iter().find(|member| member.id == id)
+    }
+
+    /// Returns a member's name, or its number if it has left.
+    pub(super) fn name_of(&self, id: u64) -> String {
+        self.member(id).map_or_else(|| id.to_string(), |member| member.name.clone())
+    }
+
+    pub(super) fn voters(&self) -> impl Iterator<Item = &Member> + Clone {
+        self.members.iter().filter(|member| member.is_voter)
+    }
+}
+
+/// Whether the lease of the node's certificate has lapsed.
+fn has_lapsed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
+    let (clock, ending) = (rows::lease_clock(view)?, format!("/node/{node}"));
+    let mut own = rows::certificates(view)?;
+    own.retain(|row| row.certificate.lease == Lease::Node && row.certificate.identity.ends_with(&ending));
+    let validities = Vec::from_iter(own.iter().map(|row| row.validity(&clock)));
+    Ok(validities.contains(&Validity::Lapsed) && !validities.contains(&Validity::Valid))
+}

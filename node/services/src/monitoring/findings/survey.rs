@@ -1,0 +1,185 @@
+//! The facts about this server that take a system call or longer. They are cached, because the disk may be what hangs.
+
+use super::encryption::{self, Encryption};
+use super::machine::{self, KeySource, Roots, Volume};
+use crate::monitoring::cached::Cached;
+use futures_util::future::join_all;
+use plantao_client_core::transport::names::{self, Lookup};
+use plantao_node_base::memory;
+use plantao_node_base::work::blocking;
+use plantao_node_raft::consensus::Consensus;
+use plantao_node_store::crypto::SlotSource;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+const LOOK_EVERY: Duration = Duration::from_secs(5);
+/// Two operators at once load no disk twice.
+const ASKED_AGE_MAX: Duration = Duration::from_secs(2);
+/// The trials write to a disk that may hang.
+const ASKED_TIME_MAX: Duration = Duration::from_secs(5);
+/// An operator or the daily reminder repeats the trials. Without those, a slow disk that has recovered is forgotten after this time.
+const TRIALS_AGE_MAX: Duration = Duration::from_secs(3_600);
+/// A lookup that takes longer is slow in any case, and the operator waits for the diagnosis.
+const LOOKUP_TIME_MAX: Duration = Duration::from_millis(1_500);
+
+/// The settings that the checks examine.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// `node.data_dir`.
+    pub data_dir: PathBuf,
+    /// `chunks.directory`.
+    pub chunk_dir: PathBuf,
+    /// `chunks.reserve`, bytes.
+    pub chunk_reserve_bytes: u64,
+    /// `node.medium`.
+    pub medium: String,
+    /// `chunks.simulated_media`.
+    pub simulated_media: bool,
+    /// `chunks.scrub_interval`.
+    pub scrub_interval: Duration,
+    /// `raft.snapshot_entries`.
+    pub snapshot_entries: u64,
+    /// `raft.clock_skew_max`.
+    pub clock_skew_max: Duration,
+    /// `node.peer_address`.
+    pub peer_address: String,
+    /// Where the node listens for nodes, with the real port.
+    pub peer_listen: SocketAddr,
+    pub tls_roots: PathBuf,
+    /// The sources of slots, by their key in the configuration.
+    pub slots: Vec<(&'static str, SlotSource)>,
+}
+
+impl Setup {
+    /// Takes the settings of a configuration, with the address on which the node really listens.
+    pub fn of(config: impl Into<Self>, peer_listen: SocketAddr) -> Self {
+        Self { peer_listen, ..config.into() }
+    }
+}
+
+/// What a look at the server finds.
+#[derive(Clone, Debug)]
+pub(super) struct Machine {
+    pub(super) data: Result<Volume, String>,
+    pub(super) images: Result<Volume, String>,
+    pub(super) roots: Result<Roots, String>,
+    pub(super) keys: Vec<KeySource>,
+    /// The percentage of the memory that is available.
+    pub(super) memory_available: Option<u64>,
+    /// In MiB. `None` if the limit is high enough.
+    pub(super) insufficient_memory_limit: Option<u64>,
+    /// `None` if there is no limit.
+    pub(super) files_max: Option<u64>,
+    /// The swap devices that are neither encrypted nor compressed memory. `None` if the system does not say.
+    pub(super) swap: Option<Vec<String>>,
+    pub(super) dumps_possible: bool,
+    /// Each volume of the log, the rows and the images, once.
+    pub(super) encryption: Vec<(String, Encryption)>,
+}
+
+impl Machine {
+    pub(super) fn is_locked(&self) -> bool {
+        !self.keys.is_empty() && self.keys.iter().all(|source| source.is_boxed)
+    }
+}
+
+/// What the node finds only by trying.
+#[derive(Clone, Debug)]
+pub(super) struct Trials {
+    /// The time of a synced write. `None` if the disk is known to be faulty, so that a trial could hang.
+    pub(super) sync: Option<Result<Duration, String>>,
+    /// The other members' addresses that are names.
+    pub(super) lookups: Vec<(String, Lookup)>,
+}
+
+/// The inputs of the server's checks.
+#[derive(Clone, Debug)]
+pub(super) struct Facts {
+    pub(super) machine: Machine,
+    pub(super) trials: Option<Trials>,
+    pub(super) image_reserve_bytes: u64,
+    pub(super) is_unit: bool,
+    pub(super) now_seconds: i64,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Survey {
+    pub(super) setup: Arc<Setup>,
+    consensus: Consensus,
+    machine: Cached<Machine>,
+    trials: Cached<Trials>,
+}
+
+impl Survey {
+    pub fn new(setup: Setup, consensus: Consensus) -> Self {
+        Self { setup: Arc::new(setup), consensus, machine: Cached::default(), trials: Cached::default() }
+    }
+
+    /// Never returns.
+    pub async fn run(self) {
+        loop {
+            self.look(LOOK_EVERY / 2).await;
+            if let Some((_, trials)) = self.trials.last() {
+                let has_failed = matches!(trials.sync, Some(Err(_)));
+                self.try_out(if has_failed { LOOK_EVERY } else { TRIALS_AGE_MAX }).await;
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Whether all of this node's key files are in the memory of a locked server. `None` before the first look.
+    pub fn has_keys_in_memory(&self) -> Option<bool> {
+        self.machine.last().map(|(_, machine)| machine.is_locked())
+    }
+
+    /// Looks again for somebody who has asked, and returns whether that ended in time.
+    pub(crate) async fn refresh(&self, accepts_old_trials: bool) -> bool {
+        let trials_age_max = if accepts_old_trials { TRIALS_AGE_MAX } else { ASKED_AGE_MAX };
+        let refreshing = async { tokio::join!(self.look(ASKED_AGE_MAX), self.try_out(trials_age_max)) };
+        timeout(ASKED_TIME_MAX, refreshing).await.is_ok()
+    }
+
+    pub(super) fn facts(&self, is_unit: bool, now_seconds: i64) -> Option<Facts> {
+        let machine = Machine::clone(&self.machine.last()?.1);
+        let trials = self.trials.last().map(|(_, trials)| Trials::clone(&trials));
+        Some(Facts { machine, trials, image_reserve_bytes: self.setup.chunk_reserve_bytes, is_unit, now_seconds })
+    }
+
+    async fn look(&self, age_max: Duration) {
+        let setup = Arc::clone(&self.setup);
+        let look = move || Machine {
+            data: machine::volume(&setup.data_dir),
+            images: machine::volume(&setup.chunk_dir),
+            roots: machine::roots(&setup.tls_roots),
+            keys: machine::key_sources(&setup.slots, &setup.data_dir),
+            memory_available: memory::free_percent(),
+            insufficient_memory_limit: memory::insufficient_limit_mebibytes(),
+            files_max: machine::files_max(),
+            swap: machine::swap().map(|_| encryption::plain_swap()),
+            dumps_possible: machine::dumps_possible(),
+            encryption: encryption::of_directories(&setup.data_dir, &setup.chunk_dir),
+        };
+        self.machine.refresh(age_max, async move { blocking(look).await.ok() }).await;
+    }
+
+    async fn try_out(&self, age_max: Duration) {
+        let (consensus, directory) = (self.consensus.clone(), self.setup.data_dir.clone());
+        let trying = async move {
+            let others = consensus.status().members.into_iter().filter(|member| member.id != consensus.node());
+            let lookups = join_all(others.map(|member| time_lookup(member.member.peer_address))).await;
+            let is_sound = consensus.disk_fault(consensus.node()).is_none();
+            let sync = blocking(move || is_sound.then(|| machine::sync_time(&directory))).await.ok()?;
+            Some(Trials { sync, lookups: lookups.into_iter().flatten().collect() })
+        };
+        self.trials.refresh(age_max, trying).await;
+    }
+}
+
+async fn time_lookup(address: String) -> Option<(String, Lookup)> {
+    let lookup = names::time_lookup(&address, LOOKUP_TIME_MAX).await?;
+    Some((address, lookup))
+}

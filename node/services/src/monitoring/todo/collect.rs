@@ -1,0 +1,252 @@
+//! Asks every member for its findings, and answers that question for this node.
+
+use crate::about::About;
+use crate::monitoring::claims::Judged;
+use crate::monitoring::claims::causes::MEMBER_SILENT;
+use crate::monitoring::finding::{Finding, kinds};
+use crate::monitoring::findings::Findings;
+use crate::monitoring::links;
+use crate::processes::Processes;
+use futures_util::future::join_all;
+use plantao_message::Text;
+use plantao_node_data::requests::Error;
+use plantao_node_raft::consensus::{Affiliation, Consensus, Link, MemberStatus};
+use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_proto::admin::v1::Warning;
+use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse, ReportFailureRequest, ReportFailureResponse};
+use plantao_proto::rpc;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::{Request, Response, Status};
+
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(9);
+/// A web app that does not say which program it runs has a finding of its own.
+const PROCESSES_TIME_MAX: Duration = Duration::from_secs(5);
+/// The node that has failed waits for this before it exits.
+const PASS_ON_TIME_MAX: Duration = Duration::from_secs(2);
+/// A unit behind NAT calls its relay again after at most 16 s.
+const RECONNECTS_WITHIN: Duration = Duration::from_secs(20);
+
+kinds! {
+    UNANSWERED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
+    AWAITED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
+    OUTDATED(): Task(Soon) => { id: "restart", task: tasks::UPGRADE };
+    UNFINISHED_UPGRADE(): Task(Soon) => { scope: Leader, id: "upgrade", task: tasks::UPGRADE };
+}
+
+#[derive(Clone)]
+pub struct Collector {
+    pub us: Affiliation,
+    pub gate: Gate,
+    pub channels: PeerChannels,
+    pub findings: Findings,
+    pub processes: Processes,
+}
+
+/// What one member said.
+pub(crate) struct Heard {
+    pub(crate) node: u64,
+    pub(crate) name: String,
+    pub(crate) is_unit: bool,
+    pub(crate) is_voter: bool,
+    pub(crate) answer: Answer,
+}
+
+pub(crate) enum Answer {
+    Given(GetFindingsResponse),
+    /// It runs, but it is starting or behind a cut link.
+    Missing,
+    /// It has had no time to find a relay that has just started.
+    Awaited,
+    Silent,
+}
+
+impl Heard {
+    pub(super) const fn found(&self) -> Option<&GetFindingsResponse> {
+        if let Answer::Given(found) = &self.answer { Some(found) } else { None }
+    }
+
+    pub(super) const fn has_answered(&self) -> bool {
+        self.found().is_some()
+    }
+
+    /// Returns what its answer, or the lack of one, adds to its findings. Its silence is the cause of a claim already.
+    fn remarks(&self) -> Vec<Finding> {
+        let name = &self.name;
+        let remarks = match &self.answer {
+            Answer::Given(found) => {
+                [found.unchecked.then(|| UNANSWERED.with([name])), found.outdated.then(|| OUTDATED.with([]))]
+            }
+            Answer::Missing => [Some(UNANSWERED.with([name])), None],
+            Answer::Awaited => [Some(AWAITED.with([name])), None],
+            Answer::Silent => [None, None],
+        };
+        remarks.into_iter().flatten().map(|remark| remark.about(self.node, name)).collect()
+    }
+}
+
+/// Whether the silence reaches back to a recent start of this node, or to the recent return of another one. Either may be the
+/// relay that the silent node needs.
+fn is_reconnecting(silent: &Link, own: &[Link], uptime: Duration) -> bool {
+    /// A call takes this long to fail.
+    const NOTICED_WITHIN: Duration = Duration::from_secs(5);
+    let mut starts = own.iter().filter(|link| link.reachable).map(|link| link.lasting).chain([uptime]);
+    !silent.reachable && starts.any(|ago| ago < RECONNECTS_WITHIN && ago <= silent.lasting + NOTICED_WITHIN)
+}
+
+impl Collector {
+    pub(crate) fn about(&self) -> &About {
+        &self.findings.parts.about
+    }
+
+    pub(super) async fn hear_all(&self, accepts_old_trials: bool) -> Vec<Heard> {
+        let members = self.consensus().status().members.into_iter();
+        join_all(members.map(|member| self.hear(member, accepts_old_trials))).await
+    }
+
+    /// Joins the members' findings, and adds what is missing from them.
+    pub(super) fn join(&self, heard: &[Heard]) -> Result<Vec<Warning>, Error> {
+        let answers = || heard.iter().filter_map(|one| Some((one, one.found()?)));
+        let (us, leader) = (self.consensus().node(), answers().find(|(_, found)| found.leads).map(|(one, _)| one.node));
+        let reports = answers().map(|(one, found)| {
+            // A node of version 0.4.0 hides a warning by sending it without a remedy.
+            let shown = found.warnings.iter().filter(|warning| !warning.help.is_empty());
+            (one.node, one.name.as_str(), Vec::from_iter(shown.chain(&found.others).cloned()))
+        });
+        let mut all = Warning::join(leader.unwrap_or(us), reports);
+        let is_awaited = |node| heard.iter().any(|one| one.node == node && matches!(one.answer, Answer::Awaited));
+        all.retain(|one| one.code != MEMBER_SILENT.code || !is_awaited(one.node_id));
+        let mut more = Vec::from_iter(heard.iter().flat_map(Heard::remarks));
+        // Only a leader looks at backups, drills and keys.
+        if leader.is_none() && self.findings.parts.outages.condition().is_confirmed {
+            more.push(UNANSWERED.with([&self.about().node.name]));
+        }
+        let level = self.findings.parts.requests.level()?;
+        if heard.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > level)) {
+            more.push(UNFINISHED_UPGRADE.with([]));
+        }
+        all.extend(more.iter().map(Finding::wire));
+        Ok(all)
+    }
+
+    async fn hear(&self, MemberStatus { id, member, voter, .. }: MemberStatus, accepts_old_trials: bool) -> Heard {
+        let answer = match self.silence(id) {
+            _ if id == self.consensus().node() => {
+                self.own(accepts_old_trials).await.map_or(Answer::Missing, Answer::Given)
+            }
+            Some(silence) => silence,
+            None => {
+                let request = GetFindingsRequest { header: Some(self.us.header(id)), accepts_old_trials };
+                let asking = async {
+                    let channel = self.channels.channel(id, &member.peer_address, Lane::Forward).ok()?;
+                    rpc::call(channel, Request::new(request)).await.ok()
+                };
+                match timeout(ANSWER_TIME_MAX, asking).await {
+                    Ok(Some(found)) => Answer::Given(found),
+                    _ => self.silence(id).unwrap_or(Answer::Missing),
+                }
+            }
+        };
+        Heard { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, answer }
+    }
+
+    fn silence(&self, node: u64) -> Option<Answer> {
+        let consensus = self.consensus();
+        let mut own = links::known(consensus, &consensus.status());
+        own.retain(|link| link.from == consensus.node());
+        let silent = own.iter().find(|link| link.to == node && links::is_silence(consensus, link))?;
+        let is_awaited = is_reconnecting(silent, &own, self.about().started.elapsed());
+        Some(if is_awaited { Answer::Awaited } else { Answer::Silent })
+    }
+
+    async fn own(&self, accepts_old_trials: bool) -> Result<GetFindingsResponse, Error> {
+        let (is_surveyed, processes) = tokio::join!(
+            self.findings.parts.survey.refresh(accepts_old_trials),
+            timeout(PROCESSES_TIME_MAX, self.processes.all(0))
+        );
+        let report = self.findings.report()?;
+        let (warnings, others) = report.listed().partition(|one| one.code != 0 && !one.is_task);
+        Ok(GetFindingsResponse {
+            leads: self.consensus().leads(),
+            warnings,
+            others,
+            claims: report.claims.iter().filter(|one| one.node == self.consensus().node()).map(Judged::wire).collect(),
+            format_level_max: self.consensus().levels().newest(),
+            checks: Vec::new(),
+            unchecked: !is_surveyed || processes.is_err(),
+            outdated: processes.iter().flatten().any(|process| process.answers && process.outdated),
+        })
+    }
+
+    /// Tells the voters, one of which leads and sends the e-mail.
+    async fn pass_on(&self, report: &ReportFailureRequest) {
+        let members = self.consensus().status().members.into_iter();
+        let voters = members.filter(|one| one.voter && ![self.us.node, report.node_id].contains(&one.id));
+        let tell = async |voter: MemberStatus| {
+            let channel = self.channels.channel(voter.id, &voter.member.peer_address, Lane::Forward).ok()?;
+            let request = ReportFailureRequest { header: Some(self.us.header(voter.id)), ..report.clone() };
+            rpc::call(channel, Request::new(request)).await.ok()
+        };
+        // A node that keeps failing reports again.
+        let _ = timeout(PASS_ON_TIME_MAX, join_all(voters.map(tell))).await;
+    }
+
+    fn consensus(&self) -> &Consensus {
+        self.findings.parts.requests.consensus()
+    }
+}
+
+impl rpc::peer::FindingService for Collector {
+    async fn get_findings(
+        &self,
+        request: Request<GetFindingsRequest>,
+    ) -> Result<Response<GetFindingsResponse>, Status> {
+        self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let own = self.own(request.get_ref().accepts_old_trials).await;
+        own.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
+    }
+
+    async fn report_failure(
+        &self,
+        request: Request<ReportFailureRequest>,
+    ) -> Result<Response<ReportFailureResponse>, Status> {
+        let caller = self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let mut report = request.into_inner();
+        let is_first_hand = report.node_id == 0;
+        if is_first_hand {
+            report.node_id = caller;
+        }
+        if self.consensus().member(report.node_id).is_some() {
+            let text = Box::new(report.text.as_ref().map(Text::from).unwrap_or_default());
+            self.about().claims.note_failure(report.node_id, Text::Received { text, english: report.message.clone() });
+            if is_first_hand {
+                self.pass_on(&report).await;
+            }
+        }
+        Ok(Response::new(ReportFailureResponse {}))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_node_raft::transport::Way;
+
+    #[test]
+    fn a_unit_gets_time_to_find_a_relay_that_has_just_started() {
+        let link = |reachable, seconds| Link {
+            from: 1,
+            to: 2,
+            reachable,
+            way: Way::Direct,
+            lasting: Duration::from_secs(seconds),
+            cut: false,
+        };
+        let waits = |silent, relay, uptime| {
+            is_reconnecting(&link(false, silent), &[link(true, relay)], Duration::from_secs(uptime))
+        };
+        assert!(waits(2, 1, 3) && waits(600, 4, 9_000));
+        assert!(!waits(600, 21, 9_000) && !waits(1, 15, 15) && !waits(1, 9_000, 9_000));
+    }
+}
