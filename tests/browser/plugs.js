@@ -61,14 +61,30 @@ within("the worst", times[PLUGS - 1], 15_000);
 
 // So soon after an outage, the gateway still admits every browser that gives its server up. The worker's regular looks are
 // switched off, so only the early way could move this tab, whose click takes a second and whose probes take two.
+await ready(desk);
 const [worker] = desk.context().serviceWorkers();
+await worker.evaluate("void (self.setInterval = () => 0)");
+// The pulse that is under way still has its timer.
+await desk.waitForTimeout(3_000);
 await worker.evaluate(`{
   const real = fetch;
-  self.setInterval = () => 0;
-  self.fetch = (request, options) => pause(request === "/pulso" ? 2_000 : request.mode === "navigate" ? 1_000 : 0).then(() => real(request, options));
+  let isHeld = false;
+  self.lateProbes = 0;
+  self.fetch = async (request, options) => {
+    if (request.mode === "navigate") {
+      isHeld = true;
+      await pause(1_000);
+      isHeld = false;
+    } else if (request === "/pulso" && isHeld) {
+      lateProbes++;
+      await pause(2_000);
+    }
+    return real(request, options);
+  };
 }`);
-await desk.reload();
+await desk.goto(`${origin("centro")}/pacientes`);
 await desk.waitForTimeout(3_000);
+assert.equal(await worker.evaluate("lateProbes"), 1);
 assert.match(await routeOf(desk), /^local/);
 await browser.close();
 
