@@ -8,7 +8,7 @@ use plantao_node_services::monitoring::finding::{Kind, Mail, Severity};
 use plantao_node_services::monitoring::todo::table;
 use plantao_tests::json_tables::{SCHEMA, Tables};
 use plantao_text::{Lang, door};
-use plantao_tidy::{assert_current, assert_none, root, strings_of};
+use plantao_tidy::{assert_current, assert_none, root};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;

@@ -2,6 +2,7 @@
 
 use super::ailments::{Ailment, Fault, NODES};
 use super::servers::Servers;
+use super::views::Prometheus;
 use crate::faults::Kind;
 use crate::process::cuts::Cuts;
 use crate::process::site::{HEALTHY, Site};
@@ -24,6 +25,8 @@ use tokio::process::Child;
 pub(super) const UNITS: [usize; 2] = [0, 1];
 /// Position of the operator's computer, after the nodes. Its address also serves as a dead name server.
 const OFFICE: usize = NODES.len();
+/// Prometheus scrapes only the off-site node.
+const SCRAPED: usize = 2;
 const DROP_LOOKUPS: &str = "table ip dead {
     chain arriving { type filter hook input priority 0; udp dport 53 drop; }
 }";
@@ -84,7 +87,8 @@ pub(super) struct Clinic {
     page_program: PathBuf,
     _mail_relays: Vec<Relay>,
     pub(super) servers: Servers,
-    operator: Operator,
+    pub(super) prometheus: Prometheus,
+    pub(super) operator: Operator,
     desk: Desk,
     /// For each unit, a client that knows only that unit's node.
     programs: Vec<Cluster>,
@@ -103,6 +107,7 @@ impl Clinic {
         wires.filter(OFFICE, DROP_LOOKUPS)?;
         let relays = (0..OFFICE).map(|at| Relay::start(&wires.words(at), MAIL, servers.mail, 0));
         let mail_relays = relays.collect::<anyhow::Result<_>>()?;
+        let scraped = wires.endpoints(SCRAPED).metrics;
         let operator = Operator::of(&site.network, &plantao).through([wires.words(OFFICE), resolver(&site)].concat());
         set_name_servers(&site, &[true])?;
         restart_with_dns_names(&mut site, settings).await?;
@@ -114,12 +119,14 @@ impl Clinic {
         let own = |at: usize| cluster.with_policy(policy.clone()).only(&site.network.nodes()[at].public());
         let programs = UNITS.into_iter().map(own).collect::<Option<_>>().context("a unit without an endpoint")?;
         let desk = Desk::open(cluster).await?;
+        let prometheus = Prometheus::start(&site.network.directory().join("prometheus"), scraped)?;
         let pages = [None, None];
         let mut clinic = Self {
             pages,
             page_program,
             _mail_relays: mail_relays,
             servers,
+            prometheus,
             operator,
             desk,
             programs,

@@ -2,7 +2,7 @@
 //! and a mail server, and compares what the product reports with what happens.
 //!
 //! ```text
-//! faults ─► each unit books until they have settled ─► pages ─► claims ─► status and e-mail ─► stop each node ─► heal ─► all is well
+//! faults ─► each unit books until they have settled ─► pages ─► claims ─► views and e-mail ─► stop each node ─► heal ─► all is well
 //! ```
 
 mod ailments;
@@ -10,6 +10,7 @@ mod claims;
 mod clinic;
 mod servers;
 mod statements;
+mod views;
 
 use ailments::{Ailment, Fault};
 use clinic::Clinic;
@@ -30,7 +31,7 @@ pub(crate) struct HalfDead {
     /// The seed of the first pair.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The nodes give no warnings, so the claims alone must notice each fault.
+    /// The nodes report only the causes of claims, so the claims alone must notice each fault.
     #[arg(long)]
     without_explanations: bool,
     #[command(flatten)]
@@ -100,5 +101,6 @@ fn tell(Trial { faults, verdict }: &Trial) {
         |ms: Option<u64>| ms.map_or_else(|| "never".to_owned(), |ms| format!("{}.{} s", ms / 1_000, ms % 1_000 / 100));
     let [centro, jardins] = verdict.longest_wait_ms.map(wait);
     say(&format!("{faults:<52} {centro:>8} {jardins:>8}  {:<6} {}", verdict.may_lose, yes(verdict.broken.is_empty())));
+    verdict.found.iter().for_each(|kind| say(&format!("  found: {kind}")));
     verdict.broken.iter().for_each(|broken| say(&format!("  {broken}")));
 }

@@ -1,13 +1,14 @@
 //! Compares what the product reports, once faults have taken effect, with what actually happens.
 
 use super::ailments::{Ailment, Fault, NODES};
-use super::claims;
 use super::clinic::{Clinic, Status, UNITS};
+use super::{claims, views};
 use futures_util::StreamExt as _;
 use futures_util::future::join;
 use futures_util::stream::FuturesUnordered;
 use plantao_chaos_common::ground::millis;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -27,6 +28,8 @@ pub(super) struct Verdict {
     pub(super) longest_wait_ms: [Option<u64>; 2],
     /// The number of servers that the cluster may still lose, according to `status`.
     pub(super) may_lose: u64,
+    /// The kinds of the faults that all views report.
+    pub(super) found: BTreeSet<String>,
     /// A description of each check that failed.
     pub(super) broken: Vec<String>,
 }
@@ -73,6 +76,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     }
     broken.extend(false_pages(clinic, faults).await);
     broken.extend(claims::false_claims(clinic, faults).await?);
+    let found = views::agreed_faults(clinic).await.map_err(|seen| broken.push(seen)).unwrap_or_default();
     if waits.contains(&None)
         || faults.iter().any(|fault| {
             fault.ailment.stops_storing() || matches!(fault.ailment, Ailment::CrawlingDisk | Ailment::NewAddress)
@@ -90,7 +94,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     if let Err(seen) = recovery(clinic).await? {
         broken.push(format!("the faults have ended, and the network is not well again: {seen}"));
     }
-    Ok(Verdict { longest_wait_ms: waits.map(|wait| wait.map(millis)), may_lose: status.spares(), broken })
+    Ok(Verdict { longest_wait_ms: waits.map(|wait| wait.map(millis)), may_lose: status.spares(), found, broken })
 }
 
 /// Starts two bookings per second, and returns the longest time without a confirmation since `struck`.

@@ -332,12 +332,6 @@ impl Status {
         self.nodes.iter().filter(is_sealed).map(Node::name).collect()
     }
 
-    /// Returns how many more voters may fail, counting the voters that store entries and ignoring their links.
-    pub(crate) fn spare_voters(&self) -> Option<usize> {
-        let is_unproved = |node: &&Node| node.alive && node.member.lacks_evidence && votes(node.member.role());
-        Some(self.alive.checked_sub(self.voters / 2 + 1)?.saturating_sub(self.nodes.iter().filter(is_unproved).count()))
-    }
-
     /// Finds a member by name or id, as given to `--to`. If a node and its replacement have the same name, the voter wins, or
     /// else the newer node.
     pub(crate) fn find(&self, text: &str) -> Option<&Member> {

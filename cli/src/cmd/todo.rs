@@ -224,6 +224,8 @@ fn advice(item: &TodoItem, reader: &Reader<'_>) -> Vec<String> {
 pub(super) fn value(item: &TodoItem) -> Value {
     json!({
         "id": item.id,
+        "kind": item.kind,
+        "fault": item.is_fault,
         "urgency": urgency(item, Lang::En).0,
         "nodes": item.nodes,
         "what": item.what,

@@ -186,7 +186,7 @@ impl<const N: usize> Deref for Declared<N> {
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
     pub(crate) kind: &'static Kind,
-    values: Vec<Text>,
+    pub(super) values: Vec<Text>,
     pub(crate) severity: Severity,
     /// The node that it is about, or 0.
     pub(crate) node: u64,
@@ -270,7 +270,7 @@ impl Finding {
     pub(crate) fn letter(&self) -> Trouble {
         self.kind.letter.map_or_else(
             || {
-                let place = Some(self.subject.as_str()).filter(|_| self.kind.scope == Scope::Unspecified);
+                let place = (self.kind.scope == Scope::Unspecified).then_some(self.subject.as_str());
                 let [what, remedy] = self.sentences().map(|text| Lang::PtBr.say(text));
                 let can_work = self.kind.can_work.replace("{name}", &self.subject);
                 Trouble::of_finding(place, self.kind.code, [what, can_work, remedy])

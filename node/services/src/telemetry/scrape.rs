@@ -1,8 +1,7 @@
 //! Serves the metrics to Prometheus over plain HTTP. The listener opens before the node does, so that `plantaod probe` finds a node
 //! that is still starting.
 
-use futures_util::StreamExt as _;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
 use http::header::{CONTENT_TYPE, HeaderValue};
 use http::{Request, Response};
 use hyper::body::Incoming;
@@ -68,19 +67,23 @@ impl MetricsServer {
 
     /// Never returns.
     pub async fn run(self) {
-        let accept = async || self.listener.accept().await.map(|(stream, _)| stream);
-        let serve = async |accepted| match accepted {
-            Ok(stream) => self.serve(stream).await,
-            Err(_) => sleep(PAUSE_AFTER_ERROR).await,
-        };
         let upkeep = async {
             loop {
                 sleep(UPKEEP_EVERY).await;
                 self.own.run_upkeep();
             }
         };
-        let serving = futures_util::stream::repeat(()).then(|()| accept()).for_each_concurrent(SCRAPES_MAX, serve);
-        tokio::join!(serving, upkeep);
+        let workers = Vec::from_iter((0..SCRAPES_MAX).map(|_| self.accept()));
+        tokio::join!(join_all(workers), upkeep);
+    }
+
+    async fn accept(&self) {
+        loop {
+            match self.listener.accept().await {
+                Ok((stream, _)) => self.serve(stream).await,
+                Err(_) => sleep(PAUSE_AFTER_ERROR).await,
+            }
+        }
     }
 
     async fn serve(&self, stream: TcpStream) {

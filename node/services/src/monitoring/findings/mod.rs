@@ -54,8 +54,10 @@ pub struct Parts {
 #[derive(Clone)]
 pub struct Findings {
     pub(crate) parts: Arc<Parts>,
-    last: Arc<Mutex<Option<(Instant, Arc<Report>)>>>,
+    last: Arc<Mutex<Option<DatedReport>>>,
 }
+
+type DatedReport = (Instant, Arc<Report>);
 
 /// What this node finds at one moment.
 pub(crate) struct Report {

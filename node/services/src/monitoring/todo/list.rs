@@ -14,7 +14,6 @@ use plantao_text::Lang;
 pub(crate) struct Item {
     pub(crate) wire: TodoItem,
     pub(crate) kind: &'static Kind,
-    pub(super) is_fault: bool,
     /// The nodes that it is about, also if its sentence names them.
     pub(super) about: Vec<String>,
 }
@@ -60,10 +59,12 @@ impl Item {
             code: finding.code,
             may_accept: may_accept(kind, urgency),
             may_tick: kind.settle == Settle::Tick,
+            kind: kind.short_name(),
+            is_fault: !finding.is_task,
             ..TodoItem::default()
         };
         let about = Vec::from_iter((finding.node_id != 0).then(|| finding.subject.clone()));
-        Self { wire, kind, is_fault: !finding.is_task, about }
+        Self { wire, kind, about }
     }
 
     /// Whether somebody still has to deal with it.

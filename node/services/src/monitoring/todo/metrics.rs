@@ -38,10 +38,10 @@ impl Todo {
         let open = || report.items.iter().filter(|item| item.is_open());
         for item in open() {
             let urgency = item.wire.urgency().as_str_name().trim_start_matches("URGENCY_").to_lowercase();
-            let class = if item.is_fault { "fault" } else { "task" };
+            let class = if item.wire.is_fault { "fault" } else { "task" };
             for node in item.about.iter().cloned().chain(item.about.is_empty().then(String::new)) {
                 let labels = [
-                    ("kind", item.kind.short_name()),
+                    ("kind", item.wire.kind.clone()),
                     ("class", class.to_owned()),
                     ("urgency", urgency.clone()),
                     ("node", node),
