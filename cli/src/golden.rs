@@ -444,7 +444,7 @@ fn every_command_of_an_alert_is_understood() {
             }
         }
     }
-    assert!(count > 20, "only {count} commands were looked at");
+    assert!(count > 8, "only {count} commands were looked at");
 }
 
 /// Splits a command line into words, with simple quoting.

@@ -9,12 +9,12 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of("todo", "plantao todo", "plantao todo --check -o json", &[Done, Failed, Usage, Degraded, NoLeader, Connect]),
     of(
         "todo accept",
-        "plantao todo accept d12-hub --reason 'as duas unidades usam CGNAT'",
+        "plantao todo accept door-closed --reason 'a equipe anota em papel'",
         "plantao todo accept mail --reason 'usamos o Prometheus'",
         POLICY,
     ),
     of("todo done", "plantao todo done other-secrets", "plantao todo done stick", POLICY),
-    of("todo reopen", "plantao todo reopen d12-hub", "plantao todo reopen mail -o json", POLICY),
+    of("todo reopen", "plantao todo reopen door-closed", "plantao todo reopen mail -o json", POLICY),
     of(
         "monthly",
         "plantao monthly /media/backup",

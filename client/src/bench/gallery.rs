@@ -15,10 +15,10 @@ use std::time::SystemTime;
 /// Limits on the number and the total size of the images that reads choose from.
 const IMAGES: u64 = 32;
 const IMAGES_BYTES: u64 = 256 << 20;
-/// The offset of a chunk's unique number, just after the DICOM signature.
-const STAMP: usize = 132;
-/// The smallest image of a run, which has just enough room for the stamp.
-pub(super) const BYTES_MIN: usize = STAMP + 8;
+/// The offset of a chunk's unique number. It lies in the DICOM preamble, because later bytes would be read as an element.
+const STAMP: usize = 120;
+/// The preamble, the signature, and an empty element that ends the header.
+pub(super) const BYTES_MIN: usize = 140;
 pub(super) const BYTES_MAX: usize = IMAGE_BYTES_MAX as usize;
 
 /// Generates and stores images, all for one patient.
@@ -70,8 +70,8 @@ impl Gallery {
             base.extend_from_slice(&state.to_le_bytes());
         }
         base.truncate(bytes);
-        base[..128].fill(0);
-        base[128..STAMP].copy_from_slice(b"DICM");
+        base[..BYTES_MIN].fill(0);
+        base[128..132].copy_from_slice(b"DICM");
         let mut gallery = Self { unit, patient, consent, base, next: AtomicU64::new(start), images: Vec::new() };
         if reads {
             let count = (IMAGES_BYTES / bytes as u64).clamp(1, IMAGES);

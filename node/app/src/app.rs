@@ -168,11 +168,12 @@ impl App {
             report.clone(),
             stopping.clone(),
         );
-        let mut metrics = None;
-        if let Some(address) = config.listen.metrics {
-            let server = metrics.insert(MetricsServer::bind(address).await?).clone();
-            tasks.supervise(Task::Scrapes, move || server.clone().run());
-        }
+        let metrics = match config.listen.metrics {
+            Some(address) => Some(MetricsServer::bind(address).await?),
+            None => None,
+        };
+        let server = metrics.clone();
+        tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
         let health = HealthReporter::new();
         let (core, early) = starting::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
         tasks.hold_until_served(Arc::clone(core.consensus.levels()));

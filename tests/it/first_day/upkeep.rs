@@ -63,8 +63,8 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
         let items = list["items"].as_array().unwrap().iter().filter(|item| item["id"] == id);
         Vec::from_iter(items.map(|item| item["urgency"].as_str().unwrap().to_owned())).join(" ")
     };
-    site.until(OFFICE, "plantao todo --check", 4, "plantao todo accept d12-hub");
-    assert_eq!([urgency("d12-hub"), urgency("backup")], ["risk", "today"]);
+    site.until(OFFICE, "plantao todo --check", 4, "plantao todo accept door-closed");
+    assert_eq!([urgency("d12-hub"), urgency("backup")], ["limit", "today"]);
     site.until(OFFICE, "plantao todo accept backup --reason tanto-faz", 2, "não é um risco");
     site.run(OFFICE, "plantao todo accept d12-hub --reason 'decisão de Ana Prado'");
     assert_eq!(urgency("d12-hub"), "accepted");

@@ -2,16 +2,22 @@
 
 use super::alerts::mail_server;
 use super::leader;
-use crate::first_day::OFFICE;
 use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::{OFFICE, program};
+use crate::support::gallery::png;
 use plantao_test_needs::has_python;
+use plantao_tests::wait::PATIENCE;
 use rustix::process::Signal;
+use std::os::unix::net::UnixDatagram;
 use std::thread::sleep;
 use std::time::Duration;
 
 fn clinic() -> Option<(Site, Running)> {
-    let site = has_python("socketserver").then(Site::installed)?;
-    let smtp = mail_server(&site);
+    with_mail(Site::installed())
+}
+
+fn with_mail(site: Site) -> Option<(Site, Running)> {
+    let smtp = has_python("socketserver").then(|| mail_server(&site))?;
     site.run(OFFICE, "plantao notice set --smtp 10.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
     expect(&site, "mail", &["holds"; 3]);
     Some((site, smtp))
@@ -149,4 +155,67 @@ fn a_copy_that_a_check_found_damaged_does_not_count_until_it_is_repaired() {
     expect(&site, "restorable", &["fails"]);
     site.run(OFFICE, "plantao backup attach $PWD/copia --folder && plantao backup verify copia");
     expect(&site, "restorable", &["holds"]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_file_whose_other_image_disks_fail_has_one_site_until_they_return() {
+    let site = Site::installed();
+    let tool = program(&site, "clinico", "--role integration");
+    site.run(OFFICE, &format!("{tool} patient register --id ana --unit centro --name 'Ana Prado'"));
+    let consent =
+        "consent grant --patient ana --unit centro --purpose treatment --from 2026-01-01 --document termo.txt";
+    site.run(OFFICE, &format!("echo Autorizo >termo.txt && {tool} {consent}"));
+    std::fs::write(site.path(OFFICE).join("foto.png"), png(100)).unwrap();
+    site.run(OFFICE, &format!("{tool} {}", consent.replace("treatment", "clinical-images --id fotos")));
+    site.run(OFFICE, &format!("{tool} image put --patient ana --consent fotos foto.png"));
+    expect(&site, "two_sites", &["holds"]);
+    for node in ["jardins", "cofre"] {
+        site.run(node, "mv data/chunks kept && ln -s chunks data/chunks");
+    }
+    site.until(OFFICE, "plantao status --check --lang en", 4, "at fewer than two sites: 1");
+    expect(&site, "two_sites", &["fails"]);
+    for node in ["jardins", "cofre"] {
+        site.run(node, "rm data/chunks && mv kept data/chunks");
+    }
+    expect(&site, "two_sites", &["holds"]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_node_that_cannot_start_says_why_in_every_view_and_in_an_e_mail_of_its_own() {
+    let mut site = Site::new();
+    site.environment.push(("PLANTAO_NOTICES_AFTER", "3s".into()));
+    site.follow(include_str!("../scripts/install-direct.md"));
+    let Some((mut site, _smtp)) = with_mail(site) else { return };
+    site.stop("jardins", Signal::KILL);
+    site.until("centro", "cat mails", 0, "jardins");
+    site.run("jardins", "mv data/log kept && touch data/log && ! plantaod run");
+    for (view, exit) in [("status --check", 4), ("todo", 0), ("doctor", 4)] {
+        site.until(OFFICE, &format!("plantao {view}"), exit, "jardins não consegue funcionar");
+    }
+    site.until("centro", "cat mails", 0, "jardins não consegue funcionar");
+    site.run("jardins", "rm data/log && mv kept data/log");
+    site.start("jardins");
+    site.until(OFFICE, "plantao status --check", 0, "");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_node_without_a_majority_feeds_the_watchdog() {
+    let mut site = Site::installed();
+    for node in ["centro", "jardins", "cofre"] {
+        site.stop(node, Signal::TERM);
+    }
+    let socket = site.path("centro/notify");
+    let systemd = UnixDatagram::bind(&socket).unwrap();
+    systemd.set_read_timeout(Some(PATIENCE)).unwrap();
+    let start = format!("NOTIFY_SOCKET={} WATCHDOG_USEC=4000000 WATCHDOG_PID=$$ exec plantaod run", socket.display());
+    let _node = site.spawn("centro", &start);
+    site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
+    for _ in 0..20 {
+        let mut sign = [0; 64];
+        let length = systemd.recv(&mut sign).unwrap();
+        assert_eq!(sign[..length].trim_ascii(), b"WATCHDOG=1");
+    }
 }

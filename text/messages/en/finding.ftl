@@ -183,8 +183,8 @@ finding-never-protected = the computer { $name } has no protected backup yet
 
 finding-no-leader = no leader is known: writes and linearizable reads wait
     .fix = check that a majority of the voters are running and reach each other
-finding-majority-lost = { $node } reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work provisionally
-    .fix = start the servers that do not answer; if no other answers, check the internet link of { $node }; if they are lost for good: plantao quorum show
+finding-majority-lost = { $name } reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work provisionally
+    .fix = start the servers that do not answer; if no other answers, check the internet link of { $name }; if they are lost for good: plantao quorum show
 finding-leaderless-in-pause = no node leads, and automatic changes of leader are paused: nothing is confirmed
     .fix = plantao status says which node to elect
 finding-hub-lost = { $name } does not answer, and this node reached others only through it

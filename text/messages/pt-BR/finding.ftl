@@ -183,8 +183,8 @@ finding-never-protected = o computador { $name } ainda não tem um backup proteg
 
 finding-no-leader = o cluster está sem líder: gravações e consultas esperam
     .fix = tente de novo em instantes, neste ou em outro nó; para ver o cluster: plantao status
-finding-majority-lost = { $node } não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em modo provisório
-    .fix = ligue os servidores que não respondem; se nenhum outro responde, confira a internet de { $node }; se eles se perderam de vez: plantao quorum show
+finding-majority-lost = { $name } não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em modo provisório
+    .fix = ligue os servidores que não respondem; se nenhum outro responde, confira a internet de { $name }; se eles se perderam de vez: plantao quorum show
 finding-leaderless-in-pause = nenhum nó lidera, e a troca automática de líder está em pausa: nada é confirmado
     .fix = plantao status diz qual nó eleger
 finding-hub-lost = este nó não alcança { $name }, e só alcançava os outros por meio dele

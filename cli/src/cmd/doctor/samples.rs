@@ -57,9 +57,20 @@ fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeAnswer {
 
 fn fine(subject: &str) -> Check {
     let what = text!("finding-space-ok", percent = 41, free = "120 GB");
-    let finding =
-        Warning { message: what.english(), what: Some((&what).into()), subject: subject.into(), ..Warning::default() };
-    Check { finding: Some(finding), ..check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], &what.english(), "") }
+    worded(check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "", ""), subject, &what, &Text::default())
+}
+
+fn worded(check: Check, subject: &str, what: &Text, remedy: &Text) -> Check {
+    let (seen, help) = (what.english(), remedy.english());
+    let finding = Warning {
+        message: seen.clone(),
+        help: help.clone(),
+        what: Some(what.into()),
+        remedy: Some(remedy.into()),
+        subject: subject.into(),
+        ..Warning::default()
+    };
+    Check { finding: Some(finding), seen, help, ..check }
 }
 
 fn healthy() -> Gathered {
@@ -83,15 +94,9 @@ fn healthy() -> Gathered {
 
 fn ill() -> Gathered {
     let mut gathered = healthy();
-    let memory = check(
-        "D05",
-        "memory",
-        CheckVerdict::Bad,
-        &["tmpfs"],
-        "the data directory is on tmpfs: everything is gone when the server stops",
-        "move node.data_dir to a disk\u{1b}[2J",
-    );
-    let newer = check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool");
+    let (what, remedy) = (text!("finding-disk-memory", system = "tmpfs"), text!("finding-disk-memory.fix"));
+    let memory = worded(check("D05", "memory", CheckVerdict::Bad, &["tmpfs"], "", ""), "jardins", &what, &remedy);
+    let newer = check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool\u{1b}[2J");
     gathered.nodes[1] = node(2, "jardins", vec![fine("jardins"), memory, newer]);
     gathered.nodes[1].answer.as_mut().unwrap().version = "0.2.0".into();
     gathered.nodes[1].clock = Some(Exchange { sent_ms: MOMENT, got_ms: MOMENT + 4, theirs_ms: MOMENT - 3_600_000 });

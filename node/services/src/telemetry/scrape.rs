@@ -66,14 +66,15 @@ impl MetricsServer {
     }
 
     /// Never returns.
-    pub async fn run(self) {
+    pub async fn run(server: Option<Self>) {
+        let Some(server) = server else { return std::future::pending().await };
         let upkeep = async {
             loop {
                 sleep(UPKEEP_EVERY).await;
-                self.own.run_upkeep();
+                server.own.run_upkeep();
             }
         };
-        let workers = Vec::from_iter((0..SCRAPES_MAX).map(|_| self.accept()));
+        let workers = Vec::from_iter((0..SCRAPES_MAX).map(|_| server.accept()));
         tokio::join!(join_all(workers), upkeep);
     }
 

@@ -108,13 +108,16 @@ impl Collector {
     /// Joins the members' findings, and adds what is missing from them.
     pub(super) fn join(&self, heard: &[Heard]) -> Result<Vec<Warning>, Error> {
         let answers = || heard.iter().filter_map(|one| Some((one, one.found()?)));
-        let (us, leader) = (self.consensus().node(), answers().find(|(_, found)| found.leads).map(|(one, _)| one.node));
+        // A leader whose disk hangs does not learn of its successor, and finds that nothing is confirmed.
+        let has_stopped = |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
+        let leaders = answers().filter(|(_, found)| found.leads);
+        let leader = leaders.min_by_key(|(_, found)| has_stopped(found)).map(|(one, _)| one.node);
         let reports = answers().map(|(one, found)| {
             // A node of version 0.4.0 hides a warning by sending it without a remedy.
             let shown = found.warnings.iter().filter(|warning| !warning.help.is_empty());
             (one.node, one.name.as_str(), Vec::from_iter(shown.chain(&found.others).cloned()))
         });
-        let mut all = Warning::join(leader.unwrap_or(us), reports);
+        let mut all = Warning::join(leader.unwrap_or_else(|| self.consensus().node()), reports);
         let is_awaited = |node| heard.iter().any(|one| one.node == node && matches!(one.answer, Answer::Awaited));
         all.retain(|one| one.code != MEMBER_SILENT.code || !is_awaited(one.node_id));
         let mut more = Vec::from_iter(heard.iter().flat_map(Heard::remarks));
