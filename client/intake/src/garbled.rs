@@ -127,8 +127,8 @@ impl Tally {
 /// Returns the length of the UTF-8 character at `at` that was read as Windows-1252, as in "JoÃ£o", or 0 if there is none.
 fn doubled_bytes(bytes: &[u8], at: usize) -> usize {
     match bytes[at..] {
-        // A word in capitals may end so, as in “AMANHÃ”.
-        [0xc3, 0x85 | 0x92 | 0x94 | 0xa0, ..] if bytes[..at].last().is_some_and(u8::is_ascii_uppercase) => 0,
+        // A word in capitals may end so, as in “AMANHÃ” and “MAÇÃ”.
+        [0xc3, 0x85 | 0x92 | 0x94 | 0xa0, ..] if matches!(bytes[..at], [.., b'A'..=b'Z' | 0xc7]) => 0,
         [0xc2 | 0xc3, 0x80..=0xbf, ..] => 2,
         [0xe2, 0x80..=0xbf, 0x80..=0xbf, ..] => 3,
         _ => 0,
@@ -173,6 +173,11 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_macintosh_umlaut_is_no_czech_consonant() {
+        assert_eq!(["Jörg", "Köhler", "Schröder"].map(|name| line_of(&macintosh(name))), [Some(1); 3]);
+    }
+
+    #[test]
     fn a_macintosh_comparison_is_no_exponent() {
         assert_eq!(["Dor ≥ 7", "Carga ≤ 5"].map(|text| line_of(&macintosh(text))), [Some(1); 2]);
     }
@@ -181,7 +186,7 @@ pub(crate) mod tests {
     fn signs_and_foreign_names_of_a_windows_text_are_not_garbled() {
         let texts = "D’Avila,d’agua,“ok”,dor – leve,dor — leve,dor…,50 µg,50\u{a0}mg,Ana\u{a0}Lima,10 €,2 ± 1,5 m²,Müller,Muñoz,Søren,\
                      época,ética,êxito,Eloá,Iñaki,Zoë Lefèvre,Kjær,Lasègue,Sjögren,SJÖGREN,Behçet,Žofia,Ø 3 cm,§ 2,GONçALVES,JosÉ,\
-                     Michèle,Weiß,ENDEREÇO,JOãO,“AMANHÃ”,Botox® não,Botox™ não";
+                     Michèle,Weiß,ENDEREÇO,JOãO,“AMANHÃ”,“MAÇÃ”,Botox® não,Botox™ não";
         for text in texts.split(',') {
             let bytes = windows(&format!("1;{text}\n"));
             assert_eq!((line_of(&bytes), crate::text::decode(&bytes)), (None, format!("1;{text}\n")), "{text}");

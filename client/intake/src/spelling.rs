@@ -86,6 +86,7 @@ impl Context<'_> {
             (_, 'ç', _) => odd_unless("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
             (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL,
             (_, 'à' | 'ì' | 'ò' | 'ù' | 'û' | 'ÿ' | 'ý' | 'ð' | 'þ', 'a'..) => ODD,
+            ('b'..='d' | 'j'..='n' | 'r', 'š' | 'ž', 'h' | 'l'..='n' | 'r' | 't' | 'd') => ODD,
             (_, 'œ', _) => odd_unless(next == 'u'),
             ('a' | 'e' | 'i' | 'o' | 'u', 'ñ', 'a' | 'e' | 'i' | 'o') => USUAL,
             _ => rare_unless(self.is_in_foreign_word()),

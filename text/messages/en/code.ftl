@@ -1996,5 +1996,5 @@ code-GARBLED = the accents would be garbled, as "João" becomes "JoÆo", so noth
     .why = the file was saved as CSV (MS-DOS) or CSV (Macintosh), or mixes encodings. Saving a copy whose accents already look wrong does not repair them.
 
 code-FORMATTED_TEXT = this text would say something else without its formatting
-    .fix = write the text without formatting in the file of refused rows, and import that file
+    .fix = replace that cell of the original file with the text that a person reads, and import the file again
     .why = a chart stores plain text. This RTF or HTML has struck-out or hidden words, a footnote, an exponent or a font of symbols, is cut off, or encodes its characters in a way that the import does not read.

@@ -2037,5 +2037,5 @@ code-GARBLED = os acentos ficariam trocados ("João" viraria "JoÆo"), por isso 
     .why = o arquivo foi salvo como CSV (MS-DOS) ou CSV (Macintosh), ou mistura codificações. Salvar de novo uma cópia em que os acentos já aparecem errados não os corrige.
 
 code-FORMATTED_TEXT = sem a formatação, este texto diria outra coisa
-    .fix = escreva o texto sem formatação no arquivo de linhas recusadas e importe esse arquivo
+    .fix = troque essa célula do arquivo original pelo texto que uma pessoa lê, e importe o arquivo de novo
     .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou ocultas, nota de rodapé, expoente ou fonte de símbolos, está cortado, ou codifica os caracteres de um modo que a importação não lê.

@@ -96,7 +96,8 @@ fn ill() -> Gathered {
     let mut gathered = healthy();
     let (what, remedy) = (text!("finding-disk-memory", system = "tmpfs"), text!("finding-disk-memory.fix"));
     let memory = worded(check("D05", "memory", CheckVerdict::Bad, &["tmpfs"], "", ""), "jardins", &what, &remedy);
-    let newer = check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool\u{1b}[2J");
+    let newer =
+        check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool\u{1b}[2J");
     gathered.nodes[1] = node(2, "jardins", vec![fine("jardins"), memory, newer]);
     gathered.nodes[1].answer.as_mut().unwrap().version = "0.2.0".into();
     gathered.nodes[1].clock = Some(Exchange { sent_ms: MOMENT, got_ms: MOMENT + 4, theirs_ms: MOMENT - 3_600_000 });

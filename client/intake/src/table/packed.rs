@@ -51,10 +51,15 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<Plain, Fault>
     }
 }
 
-/// Whether an HTML tag strikes words out or chooses a font of symbols. Either would vanish with its tag.
+/// Whether an HTML tag strikes words out, hides them, raises a digit or chooses a font of symbols. Each would vanish with its tag.
 fn has_meaning_in_its_style(cell: &str) -> bool {
-    let mut tags = cell.split('<').skip(1).filter_map(|piece| Some(piece.split_once('>')?.0.to_ascii_lowercase()));
-    cell.contains("line-through") || tags.any(|tag| chooses_symbols(&tag))
+    let mut tags = cell.split('<').skip(1).filter_map(|piece| piece.split_once('>'));
+    cell.contains("line-through")
+        || tags.any(|(tag, content)| {
+            let tag = tag.to_ascii_lowercase().replace(' ', "");
+            let is_raised = tag.contains("vertical-align:super") && content.starts_with(|it: char| it.is_ascii_digit());
+            is_raised || tag.contains("display:none") || tag.contains("visibility:hidden") || chooses_symbols(&tag)
+        })
 }
 
 /// Whether an HTML tag in lower case chooses a font of symbols.

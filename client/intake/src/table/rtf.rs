@@ -18,6 +18,8 @@ const SIGNS: [(&str, char); 14] = [
 #[derive(Default)]
 struct Fonts {
     of_symbols: BTreeSet<i32>,
+    /// In these fonts an escaped byte belongs to another code page, such as the Greek one.
+    foreign: BTreeSet<i32>,
     default: i32,
     current: i32,
     /// The font of each enclosing group.
@@ -31,6 +33,7 @@ impl Fonts {
             ("f", Some(font)) => self.current = font,
             ("plain", _) => self.current = self.default,
             ("fcharset", Some(2)) | ("ftech", _) => _ = self.of_symbols.insert(self.current),
+            ("fcharset", Some(3..)) => _ = self.foreign.insert(self.current),
             _ => {}
         }
     }
@@ -83,9 +86,13 @@ fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault>
                 has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
                 let misleads = match word {
                     "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
-                    "super" => is_exponent(&plain, rest),
-                    "'" => has_other_code_page && !skips,
-                    _ => is_unicode && has_other_skip,
+                    "super" | "up" => number != Some(0) && is_exponent(&plain, rest),
+                    "'" => {
+                        !skips
+                            && (has_other_code_page || (fonts.foreign.contains(&fonts.current) && number > Some(0x7f)))
+                    }
+                    // Half of an emoji is no character.
+                    _ => is_unicode && (has_other_skip || letter_of(word, number).is_none()),
                 };
                 // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
                 let is_symbol = word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with("SYMBOL");

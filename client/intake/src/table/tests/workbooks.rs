@@ -103,6 +103,11 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
     for cell in [
         r"{\rtf1 Usa \strike dipirona\strike0  paracetamol}",
         r"{\rtf1 Carga de 10\super 3\nosupersub  c\'f3pias}",
+        r"{\rtf1 Carga de 10\up6 3\up0  UFC}",
+        r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset161 Calibri}}Vit D 50 {\f1\'ec}g}",
+        r"{\rtf1 Melhorou \u-10179?\u-8694?}",
+        "<p>10<span style='vertical-align: super'>3</span> UFC</p>",
+        "<p>Dose 10<span style='display:none'>0</span> mg</p>",
         r"{\rtf1\mac Press\'8bo}",
         r"{\rtf1\ansi\ansicpg850 Press\'c6o}",
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",

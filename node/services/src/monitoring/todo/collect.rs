@@ -109,7 +109,8 @@ impl Collector {
     pub(super) fn join(&self, heard: &[Heard]) -> Result<Vec<Warning>, Error> {
         let answers = || heard.iter().filter_map(|one| Some((one, one.found()?)));
         // A leader whose disk hangs does not learn of its successor, and finds that nothing is confirmed.
-        let has_stopped = |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
+        let has_stopped =
+            |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
         let leaders = answers().filter(|(_, found)| found.leads);
         let leader = leaders.min_by_key(|(_, found)| has_stopped(found)).map(|(one, _)| one.node);
         let reports = answers().map(|(one, found)| {
