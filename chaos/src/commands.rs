@@ -123,7 +123,7 @@ pub async fn main() -> ExitCode {
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
 fn report(error: &anyhow::Error) -> ExitCode {
     eprintln!("chaos: {error:#}");
-    if error.is::<wires::Cannot>() || error.is::<etcd::NoEtcd>() || error.is::<scarce::NoGroups>() {
+    if error.is::<wires::SetupError>() || error.is::<etcd::NoEtcd>() || error.is::<scarce::NoGroups>() {
         ExitCode::from(ground::EXIT_CANNOT)
     } else {
         ExitCode::FAILURE

@@ -6,7 +6,7 @@
 //!                 ├──── pause ────┤                  everything healed ─► liveness: writes must flow, copies must agree
 //! ```
 
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -16,31 +16,31 @@ pub(crate) const JUMPS_MS: [i64; 2] = [3_600_000, 86_400_000];
 /// The target node of a fault, resolved when the fault begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Whom {
+pub(crate) enum FaultTarget {
     /// The current leader, or the first node if no leader is known.
     Leader,
     /// The node at this position, whatever its role.
     Node(usize),
 }
 
-/// One fault. Its start and end are in [`Planned`].
+/// One fault. Its start and end are in [`PlannedFault`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Fault {
     /// SIGKILL, and a restart when the fault ends.
-    Kill(Whom),
+    Kill(FaultTarget),
     /// Kills all nodes at once, and restarts them when the fault ends.
     KillAll,
     /// SIGSTOP, then SIGCONT.
-    Pause(Whom),
+    Pause(FaultTarget),
     /// The node is cut off from all other nodes, in both directions. Clients still reach it.
-    Isolate(Whom),
+    Isolate(FaultTarget),
     /// Packets from `from` never reach `to`; the opposite direction works.
     OneWay { from: usize, to: usize },
     /// Nothing passes between the two nodes; both still reach the other nodes.
     Cut { one: usize, other: usize },
     /// Isolation that is switched on and off every `every_ms`.
-    Flap { whom: Whom, every_ms: u64 },
+    Flap { whom: FaultTarget, every_ms: u64 },
     /// `percent` of the packets between all nodes are lost, in each direction.
     Loss { percent: u32 },
     /// `per_mille` of every thousand packets between all nodes get a connection reset.
@@ -50,41 +50,41 @@ pub(crate) enum Fault {
     /// Traffic between nodes is delayed by `least_ms` to `most_ms`, independently for each connection.
     Delay { least_ms: u64, most_ms: u64 },
     /// A node's outgoing traffic is limited to `kbit` kilobits per second.
-    Thin { whom: Whom, kbit: u32 },
+    Thin { whom: FaultTarget, kbit: u32 },
     /// The disk of a node is full.
-    DiskFull(Whom),
+    DiskFull(FaultTarget),
     /// A node's disk has only `left_mib` MiB free, which is less than the node's reserve.
-    DiskLow { whom: Whom, left_mib: u32 },
+    DiskLow { whom: FaultTarget, left_mib: u32 },
     /// A node's clock is ahead by `offset_ms`, or behind if that is negative.
-    Clock { whom: Whom, offset_ms: i64 },
+    Clock { whom: FaultTarget, offset_ms: i64 },
     /// One bit flips in a chunk that a node stores. This fault has no duration.
-    Rot(Whom),
+    Rot(FaultTarget),
     /// An operator transfers the leadership. This fault has no duration.
     Switchover,
     /// Like [`Self::Kill`], and only `keep` of the unsynced changes survives.
-    PowerCut { whom: Whom, keep: Kept },
+    PowerCut { whom: FaultTarget, keep: SurvivingWrites },
     /// Like [`Self::KillAll`], and every disk loses power.
-    PowerCutAll { keep: Kept },
+    PowerCutAll { keep: SurvivingWrites },
     /// The `nth` disk call of kind `call` after the fault begins fails with `EIO`.
-    DiskError { whom: Whom, call: DiskCall, nth: u64 },
+    DiskError { whom: FaultTarget, call: DiskCall, nth: u64 },
     /// A disk stalls all calls, or only syncs, until the fault ends. Each call stalls for at most `most_ms`.
-    DiskStall { whom: Whom, syncs_only: bool, most_ms: u64 },
+    DiskStall { whom: FaultTarget, syncs_only: bool, most_ms: u64 },
     /// A disk acknowledges syncs without performing them, and loses power when the fault ends.
-    LyingSync(Whom),
+    LyingSync(FaultTarget),
     /// The node restarts, and the `nth` read of its start returns a flipped bit.
-    BitFlip { whom: Whom, nth: u64 },
+    BitFlip { whom: FaultTarget, nth: u64 },
     /// A disk rejects all changes.
-    ReadOnly(Whom),
+    ReadOnly(FaultTarget),
     /// A node's directory is copied when the fault begins, and the node is rolled back to that copy when the fault ends.
-    OldCopy(Whom),
+    OldCopy(FaultTarget),
     /// Like `OldCopy`, for two nodes at once.
     OldCopies { one: usize, other: usize },
     /// A copy of a node's directory runs on another server while the node itself keeps running.
-    Clone(Whom),
+    Clone(FaultTarget),
     /// The clocks of `count` nodes, from position `first` on, are ahead by `offset_ms`, or behind if that is negative.
     Clocks { first: usize, count: usize, offset_ms: i64 },
     /// The other nodes can reach this node only at a new address.
-    NewAddress(Whom),
+    NewAddress(FaultTarget),
     /// Two nodes have each other's address.
     SwappedAddresses { one: usize, other: usize },
     /// Automatic leader changes are off, and the target of an operator's leadership transfer stalls for `stall_ms` during it.
@@ -117,7 +117,7 @@ impl DiskCall {
 /// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Kept {
+pub(crate) enum SurvivingWrites {
     Nothing,
     /// A prefix of the changes survives, with a torn end.
     First,
@@ -125,7 +125,7 @@ pub(crate) enum Kept {
     Any,
 }
 
-impl Kept {
+impl SurvivingWrites {
     /// Returns the name in the commands of `chaos-disk`.
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -303,90 +303,92 @@ impl Kind {
         }
     }
 
-    fn draw(self, chance: &mut Chance, nodes: usize) -> Fault {
-        let node = |chance: &mut Chance| usize::try_from(chance.below(nodes as u64)).unwrap_or(0);
-        let whom = |chance: &mut Chance| if chance.percent(50) { Whom::Leader } else { Whom::Node(node(chance)) };
-        let pair = |chance: &mut Chance| {
-            let one = node(chance);
-            let step = 1 + usize::try_from(chance.below(nodes.saturating_sub(1) as u64)).unwrap_or(0);
+    fn draw(self, rng: &mut SeededRng, nodes: usize) -> Fault {
+        let node = |rng: &mut SeededRng| usize::try_from(rng.below(nodes as u64)).unwrap_or(0);
+        let whom =
+            |rng: &mut SeededRng| if rng.percent(50) { FaultTarget::Leader } else { FaultTarget::Node(node(rng)) };
+        let pair = |rng: &mut SeededRng| {
+            let one = node(rng);
+            let step = 1 + usize::try_from(rng.below(nodes.saturating_sub(1) as u64)).unwrap_or(0);
             (one, (one + step) % nodes.max(1))
         };
-        let number = |chance: &mut Chance, least: u32, most: u32| {
-            least + u32::try_from(chance.below(u64::from(most - least) + 1)).unwrap_or(0)
+        let number = |rng: &mut SeededRng, least: u32, most: u32| {
+            least + u32::try_from(rng.below(u64::from(most - least) + 1)).unwrap_or(0)
         };
-        let kept = |chance: &mut Chance| if chance.percent(50) { Kept::Nothing } else { Kept::First };
+        let kept =
+            |rng: &mut SeededRng| if rng.percent(50) { SurvivingWrites::Nothing } else { SurvivingWrites::First };
         match self {
-            Self::Kill => Fault::Kill(whom(chance)),
+            Self::Kill => Fault::Kill(whom(rng)),
             Self::KillAll => Fault::KillAll,
-            Self::Pause => Fault::Pause(whom(chance)),
-            Self::Isolate => Fault::Isolate(whom(chance)),
+            Self::Pause => Fault::Pause(whom(rng)),
+            Self::Isolate => Fault::Isolate(whom(rng)),
             Self::OneWay => {
-                let (from, to) = pair(chance);
+                let (from, to) = pair(rng);
                 Fault::OneWay { from, to }
             }
             Self::Cut => {
-                let (one, other) = pair(chance);
+                let (one, other) = pair(rng);
                 Fault::Cut { one, other }
             }
-            Self::Flap => Fault::Flap { whom: whom(chance), every_ms: 200 + chance.below(1_300) },
-            Self::Loss => Fault::Loss { percent: number(chance, 1, 30) },
-            Self::Reset => Fault::Reset { per_mille: number(chance, 1, 50) },
+            Self::Flap => Fault::Flap { whom: whom(rng), every_ms: 200 + rng.below(1_300) },
+            Self::Loss => Fault::Loss { percent: number(rng, 1, 30) },
+            Self::Reset => Fault::Reset { per_mille: number(rng, 1, 50) },
             Self::NoConnections => Fault::NoConnections,
             Self::Delay => {
                 // The delays range from a link to a distant city to a saturated link.
-                let most_ms = chance.one_of(&[50, 300, 1_000, 2_000]).copied().unwrap_or(300);
+                let most_ms = rng.one_of(&[50, 300, 1_000, 2_000]).copied().unwrap_or(300);
                 Fault::Delay { least_ms: most_ms / 4, most_ms }
             }
             Self::Thin => {
-                let kbit = chance.one_of(&[64, 256, 1_000, 2_000]).copied().unwrap_or(1_000);
-                Fault::Thin { whom: whom(chance), kbit }
+                let kbit = rng.one_of(&[64, 256, 1_000, 2_000]).copied().unwrap_or(1_000);
+                Fault::Thin { whom: whom(rng), kbit }
             }
-            Self::DiskFull => Fault::DiskFull(whom(chance)),
+            Self::DiskFull => Fault::DiskFull(whom(rng)),
             // A node stops accepting entries at a quarter of its 16 MiB reserve.
-            Self::DiskLow => Fault::DiskLow { whom: whom(chance), left_mib: number(chance, 2, 12) },
+            Self::DiskLow => Fault::DiskLow { whom: whom(rng), left_mib: number(rng, 2, 12) },
             Self::Clock => {
-                let whom = whom(chance);
+                let whom = whom(rng);
                 // The offsets range from a second to ten years, as on a clinic's server with a dead clock battery.
                 let sizes = [1_000, 30_000, 600_000, 86_400_000, 315_360_000_000_i64];
-                let size = chance.one_of(&sizes).copied().unwrap_or(1_000);
-                Fault::Clock { whom, offset_ms: if chance.percent(50) { size } else { -size } }
+                let size = rng.one_of(&sizes).copied().unwrap_or(1_000);
+                Fault::Clock { whom, offset_ms: if rng.percent(50) { size } else { -size } }
             }
-            Self::Rot => Fault::Rot(whom(chance)),
+            Self::Rot => Fault::Rot(whom(rng)),
             Self::Switchover => Fault::Switchover,
             Self::NatFlush => Fault::NatFlush,
-            Self::PowerCut => Fault::PowerCut { whom: whom(chance), keep: kept(chance) },
-            Self::PowerCutAll => Fault::PowerCutAll { keep: kept(chance) },
-            Self::Torn => Fault::PowerCut { whom: whom(chance), keep: Kept::Any },
+            Self::PowerCut => Fault::PowerCut { whom: whom(rng), keep: kept(rng) },
+            Self::PowerCutAll => Fault::PowerCutAll { keep: kept(rng) },
+            Self::Torn => Fault::PowerCut { whom: whom(rng), keep: SurvivingWrites::Any },
             Self::SyncError => {
-                let call = if chance.percent(70) { DiskCall::Sync } else { DiskCall::Write };
-                Fault::DiskError { whom: whom(chance), call, nth: 1 + chance.below(40) }
+                let call = if rng.percent(70) { DiskCall::Sync } else { DiskCall::Write };
+                Fault::DiskError { whom: whom(rng), call, nth: 1 + rng.below(40) }
             }
-            Self::ReadError => Fault::DiskError { whom: whom(chance), call: DiskCall::Read, nth: 1 + chance.below(60) },
+            Self::ReadError => Fault::DiskError { whom: whom(rng), call: DiskCall::Read, nth: 1 + rng.below(60) },
             Self::DiskStall => {
-                let (whom, syncs_only) = (whom(chance), chance.percent(50));
-                Fault::DiskStall { whom, syncs_only, most_ms: 500 + chance.below(4_500) }
+                let (whom, syncs_only) = (whom(rng), rng.percent(50));
+                Fault::DiskStall { whom, syncs_only, most_ms: 500 + rng.below(4_500) }
             }
-            Self::LyingSync => Fault::LyingSync(whom(chance)),
-            Self::BitFlip => Fault::BitFlip { whom: whom(chance), nth: 1 + chance.below(60) },
-            Self::ReadOnly => Fault::ReadOnly(whom(chance)),
-            Self::OldCopy => Fault::OldCopy(whom(chance)),
+            Self::LyingSync => Fault::LyingSync(whom(rng)),
+            Self::BitFlip => Fault::BitFlip { whom: whom(rng), nth: 1 + rng.below(60) },
+            Self::ReadOnly => Fault::ReadOnly(whom(rng)),
+            Self::OldCopy => Fault::OldCopy(whom(rng)),
             Self::OldCopies => {
-                let (one, other) = pair(chance);
+                let (one, other) = pair(rng);
                 Fault::OldCopies { one, other }
             }
-            Self::Clone => Fault::Clone(whom(chance)),
+            Self::Clone => Fault::Clone(whom(rng)),
             Self::Clocks => {
-                let (first, count) = (node(chance), chance.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes));
+                let (first, count) = (node(rng), rng.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes));
                 // An hour models daylight saving time or a wrong time zone; a day models a wrong date.
-                let size = chance.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
-                Fault::Clocks { first, count, offset_ms: if chance.percent(50) { size } else { -size } }
+                let size = rng.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
+                Fault::Clocks { first, count, offset_ms: if rng.percent(50) { size } else { -size } }
             }
-            Self::NewAddress => Fault::NewAddress(whom(chance)),
+            Self::NewAddress => Fault::NewAddress(whom(rng)),
             Self::SwappedAddresses => {
-                let (one, other) = pair(chance);
+                let (one, other) = pair(rng);
                 Fault::SwappedAddresses { one, other }
             }
-            Self::StalledTransfer => Fault::StalledTransfer { stall_ms: 500 + chance.below(1_000) },
+            Self::StalledTransfer => Fault::StalledTransfer { stall_ms: 500 + rng.below(1_000) },
         }
     }
 }
@@ -427,7 +429,7 @@ impl Fault {
     }
 
     /// Returns the target, if the fault hits exactly one node.
-    pub(crate) const fn whom(&self) -> Option<Whom> {
+    pub(crate) const fn target(&self) -> Option<FaultTarget> {
         match *self {
             Self::Kill(whom)
             | Self::Pause(whom)
@@ -464,7 +466,7 @@ impl Fault {
         }
     }
 
-    /// Returns the positions of the affected nodes, out of `count`. `found` is the position that [`whom`](Self::whom) names.
+    /// Returns the positions of the affected nodes, out of `count`. `found` is the position that [`target`](Self::target) names.
     pub(crate) fn nodes(&self, found: Option<usize>, count: usize) -> Vec<usize> {
         match (*self, found) {
             (_, Some(at)) => vec![at],
@@ -499,7 +501,7 @@ impl Fault {
             Self::Rot(_) => Kind::Rot,
             Self::Switchover => Kind::Switchover,
             Self::NatFlush => Kind::NatFlush,
-            Self::PowerCut { keep: Kept::Any, .. } => Kind::Torn,
+            Self::PowerCut { keep: SurvivingWrites::Any, .. } => Kind::Torn,
             Self::PowerCut { .. } => Kind::PowerCut,
             Self::PowerCutAll { .. } => Kind::PowerCutAll,
             Self::DiskError { call: DiskCall::Read, .. } => Kind::ReadError,
@@ -521,7 +523,7 @@ impl Fault {
 
 /// A fault with its time, counted from the start of the safety phase.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-pub(crate) struct Planned {
+pub(crate) struct PlannedFault {
     pub(crate) from_ms: u64,
     pub(crate) to_ms: u64,
     pub(crate) fault: Fault,
@@ -572,13 +574,22 @@ const QUIET: Duration = Duration::from_secs(2);
 
 /// Returns the fault schedule of one seed for `nodes` nodes, within `length`. Every kind occurs once before any kind repeats, so
 /// that a short run covers as many kinds as it can.
-pub(crate) fn schedule(seed: u64, profile: Profile, kinds: &[Kind], nodes: usize, length: Duration) -> Vec<Planned> {
-    let mut chance = Chance::of(seed, 0x00fa_0175);
+pub(crate) fn schedule(
+    seed: u64,
+    profile: Profile,
+    kinds: &[Kind],
+    nodes: usize,
+    length: Duration,
+) -> Vec<PlannedFault> {
+    let mut rng = SeededRng::of(seed, 0x00fa_0175);
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let Some(spans) = profile.spans() else {
-        let fault = Fault::Isolate(Whom::Node(nodes.saturating_sub(1)));
+        let fault = Fault::Isolate(FaultTarget::Node(nodes.saturating_sub(1)));
         let is_made = kinds.contains(&fault.kind()) && length > QUIET;
-        return is_made.then(|| Planned { from_ms: millis(QUIET), to_ms: millis(length), fault }).into_iter().collect();
+        return is_made
+            .then(|| PlannedFault { from_ms: millis(QUIET), to_ms: millis(length), fault })
+            .into_iter()
+            .collect();
     };
     let [gap, lasting] = spans.map(|(least, most)| [least, most].map(Duration::from_millis));
     let (mut at, mut bag, mut planned) = (QUIET, Vec::new(), Vec::new());
@@ -589,11 +600,11 @@ pub(crate) fn schedule(seed: u64, profile: Profile, kinds: &[Kind], nodes: usize
         if bag.is_empty() || at >= length {
             return planned;
         }
-        let kind = bag.swap_remove(usize::try_from(chance.below(bag.len() as u64)).unwrap_or(0));
-        let fault = kind.draw(&mut chance, nodes);
-        let to = (at + chance.between(lasting[0], lasting[1])).min(length);
-        planned.push(Planned { from_ms: millis(at), to_ms: millis(to), fault });
-        at += chance.between(gap[0], gap[1]);
+        let kind = bag.swap_remove(usize::try_from(rng.below(bag.len() as u64)).unwrap_or(0));
+        let fault = kind.draw(&mut rng, nodes);
+        let to = (at + rng.between(lasting[0], lasting[1])).min(length);
+        planned.push(PlannedFault { from_ms: millis(at), to_ms: millis(to), fault });
+        at += rng.between(gap[0], gap[1]);
     }
 }
 
@@ -605,7 +616,7 @@ mod tests {
     const LENGTH: Duration = Duration::from_secs(120);
 
     #[test]
-    fn a_seed_gives_the_same_faults_and_each_kind_comes_before_any_comes_again() {
+    fn fault_schedule_is_deterministic_and_uses_every_kind_before_repeating_one() {
         for profile in [Profile::Calm, Profile::Standard, Profile::Storm] {
             let planned = schedule(7, profile, &Kind::ALL, 3, LENGTH);
             assert_eq!(planned, schedule(7, profile, &Kind::ALL, 3, LENGTH));
@@ -618,8 +629,8 @@ mod tests {
 
     #[test]
     fn away_profile_isolates_a_node_until_the_end() {
-        let fault = Fault::Isolate(Whom::Node(2));
-        let planned = Planned { from_ms: 2_000, to_ms: 120_000, fault };
+        let fault = Fault::Isolate(FaultTarget::Node(2));
+        let planned = PlannedFault { from_ms: 2_000, to_ms: 120_000, fault };
         assert_eq!(schedule(7, Profile::Away, &Kind::ALL, 3, LENGTH), [planned]);
         assert_eq!(schedule(7, Profile::Away, &[Kind::Kill], 3, LENGTH), []);
     }
@@ -648,7 +659,7 @@ mod tests {
         assert_eq!(names.len(), Kind::ALL.len());
         for kind in Kind::ALL {
             assert!(kind.rows().iter().all(|row| (1..=41).contains(row)) && !kind.rows().is_empty());
-            assert_eq!(kind.draw(&mut Chance::of(1, 1), 3).kind(), kind);
+            assert_eq!(kind.draw(&mut SeededRng::of(1, 1), 3).kind(), kind);
         }
     }
 }

@@ -5,7 +5,7 @@
 //! {"at_ns":1203,"client":2,"call":17,"invoked":{"amend_record":{"record":"…","seen":3,"value":8589934609}},"request":"…"}
 //! {"at_ns":1950,"client":2,"call":17,"returned":{"confirmed":{"version":4,"changed":true,"index":118}}}
 //! ```
-//! A provisional answer leaves its call open. The call's [`Fate`] closes it, and stands beside the answer as `"fate"`.
+//! A provisional answer leaves its call open. The call's [`OutboxResult`] closes it, and stands beside the answer as `"fate"`.
 //!
 //! A history file holds only opaque ids and numbers. A document is identified by the number that it contains.
 
@@ -31,7 +31,7 @@ pub(crate) struct Slot {
 
 impl Slot {
     /// Whether the two slots overlap in time.
-    pub(crate) fn meets(&self, other: &Self) -> bool {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
         self.start_ms < other.end_ms && other.start_ms < self.end_ms
     }
 }
@@ -151,7 +151,7 @@ pub(crate) enum Outcome {
 /// The final result of a request that was in an outbox, as the cluster reports it at the end of the run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Fate {
+pub(crate) enum OutboxResult {
     /// The request was applied, and `version` replaces the provisional version.
     Confirmed { version: u32 },
     /// The cluster refused the request with `code`, and the pending item `item` waits for a person.
@@ -160,7 +160,7 @@ pub(crate) enum Fate {
 
 /// The deadline after which a write must not be applied.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Life {
+pub(crate) struct WriteDeadline {
     /// The deadline, in milliseconds since 1970 UTC.
     pub(crate) not_after_ms: i64,
     /// The time from the first attempt to the deadline.
@@ -174,7 +174,7 @@ pub(crate) struct Call {
     /// The request id of a write; `None` for a read.
     pub(crate) request: Option<Id>,
     /// The deadline of a write; `None` for a read.
-    pub(crate) life: Option<Life>,
+    pub(crate) life: Option<WriteDeadline>,
     /// The call repeats a request that was already answered, so it is not a new write.
     pub(crate) again: bool,
     /// The client accepts provisional responses.
@@ -185,7 +185,7 @@ pub(crate) struct Call {
     pub(crate) returned_ns: Option<u64>,
     pub(crate) outcome: Outcome,
     /// `None` until the run ends, and for a request that no outbox delivered.
-    pub(crate) fate: Option<Fate>,
+    pub(crate) fate: Option<OutboxResult>,
 }
 
 impl Call {
@@ -204,20 +204,20 @@ pub(crate) struct Recorder(Arc<Mutex<Vec<Call>>>);
 
 /// A handle to a recorded call that still awaits its response.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Begun(usize);
+pub(crate) struct PendingCall(usize);
 
 impl Recorder {
     /// Records the start of a call. Returns `None` if the history is full; the client must then not make the call.
-    pub(crate) fn begin(&self, call: Call) -> Option<Begun> {
+    pub(crate) fn begin(&self, call: Call) -> Option<PendingCall> {
         self.with(|calls| {
             let at = calls.len();
             (at < CALLS_MAX).then(|| calls.push(call))?;
-            Some(Begun(at))
+            Some(PendingCall(at))
         })
     }
 
     /// Records the response to a call.
-    pub(crate) fn end(&self, begun: Begun, outcome: Outcome, now_ns: u64) {
+    pub(crate) fn end(&self, begun: PendingCall, outcome: Outcome, now_ns: u64) {
         self.with(|calls| {
             if let Some(call) = calls.get_mut(begun.0) {
                 call.outcome = outcome;
@@ -227,7 +227,7 @@ impl Recorder {
     }
 
     /// Records the final results of requests that were in outboxes.
-    pub(crate) fn close(&self, fates: &BTreeMap<Id, Fate>) {
+    pub(crate) fn close(&self, fates: &BTreeMap<Id, OutboxResult>) {
         self.with(|calls| {
             for call in calls {
                 call.fate = call.request.and_then(|request| fates.get(&request).copied());
@@ -284,7 +284,7 @@ struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     returned: Option<&'a Outcome>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    fate: Option<Fate>,
+    fate: Option<OutboxResult>,
 }
 
 /// Writes one JSON line per event, ordered by time and then by call.

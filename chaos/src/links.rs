@@ -5,12 +5,12 @@
 //! loss 0 2 5 10 20 30 % between all nodes ─► each direction of each pair cut ─► each node flapping      healed between two phases
 //! ```
 
-use crate::faults::{Fault, Whom};
+use crate::faults::{Fault, FaultTarget};
 use crate::process::cuts::Cuts;
 use crate::process::site::Site;
 use anyhow::Context;
-use plantao_chaos_common::aftermath::Aftermath;
-use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::aftermath::FinalChecks;
+use plantao_chaos_common::ground::{CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::load::{Load, LoadOptions};
 use serde::Serialize;
@@ -35,7 +35,7 @@ pub(crate) struct Links {
     #[arg(long, value_name = "S", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The link fault of each phase.
@@ -43,7 +43,8 @@ fn phases_of(nodes: usize) -> Vec<Fault> {
     let losses = LOSSES.into_iter().map(|percent| Fault::Loss { percent });
     let pairs = (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)));
     let one_way = pairs.filter(|(from, to)| from != to).map(|(from, to)| Fault::OneWay { from, to });
-    let flaps = (0..nodes).flat_map(|node| FLAPS_MS.map(|every_ms| Fault::Flap { whom: Whom::Node(node), every_ms }));
+    let flaps =
+        (0..nodes).flat_map(|node| FLAPS_MS.map(|every_ms| Fault::Flap { whom: FaultTarget::Node(node), every_ms }));
     losses.chain(one_way).chain(flaps).collect()
 }
 
@@ -56,7 +57,7 @@ fn words(wrong: &Fault, names: &[String]) -> String {
     match wrong {
         Fault::Loss { percent } => format!("{percent} % lost each way"),
         Fault::OneWay { from, to } => format!("nothing from {} to {}", names[*from], names[*to]),
-        Fault::Flap { whom: Whom::Node(node), every_ms } => {
+        Fault::Flap { whom: FaultTarget::Node(node), every_ms } => {
             format!("{} there and gone every {every_ms} ms", names[*node])
         }
         other => format!("{other:?}"),
@@ -65,7 +66,7 @@ fn words(wrong: &Fault, names: &[String]) -> String {
 
 /// Applies the fault for `length`, then heals the links.
 async fn last(wrong: &Fault, site: &mut Site, length: Duration) -> anyhow::Result<()> {
-    let met = if let Fault::Flap { whom: Whom::Node(node), .. } = wrong { vec![*node] } else { Vec::new() };
+    let met = if let Fault::Flap { whom: FaultTarget::Node(node), .. } = wrong { vec![*node] } else { Vec::new() };
     let (whole, mut cuts) = (Cuts::default(), Cuts::default());
     cuts.add(wrong, &met, site.network.nodes().len());
     let ends = tokio::time::Instant::now() + length;
@@ -103,17 +104,17 @@ struct Figures {
     seconds: u64,
     phases: Vec<Phase>,
     #[serde(flatten)]
-    aftermath: Aftermath,
+    aftermath: FinalChecks,
     held: bool,
 }
 
 pub(crate) async fn run(arguments: &Links) -> anyhow::Result<ExitCode> {
-    let standing = arguments.ground.stand()?;
-    until_signal(measure(arguments, &standing)).await
+    let workspace = arguments.common.workspace()?;
+    until_signal(measure(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &Links, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let mut site = Site::wired(standing, "chaos links").await?;
+async fn measure(arguments: &Links, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut site = Site::wired(workspace, "chaos links").await?;
     let cluster = site.network.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
     let names: Vec<String> = site.network.nodes().iter().map(|node| node.name().to_owned()).collect();
@@ -133,7 +134,7 @@ async fn measure(arguments: &Links, standing: &Standing) -> anyhow::Result<ExitC
         phases.push(phase);
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = Aftermath::of(&site.network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&site.network, &cluster, &stage, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
@@ -142,7 +143,7 @@ async fn measure(arguments: &Links, standing: &Standing) -> anyhow::Result<ExitC
         aftermath,
     };
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     site.network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -182,7 +183,7 @@ fn conclude(figures: &Figures) {
         "where it is promised, writes stood still for {} ms at most (promised: {}): {}",
         worst.unwrap_or(0),
         SILENCE_MAX.as_millis(),
-        yes(held)
+        pass_or_fail(held)
     ));
     figures.aftermath.say();
 }

@@ -36,18 +36,18 @@ enum Decision<S> {
 }
 
 /// Returns the next state if the client's response matches the model's decision. An unknown outcome matches any decision.
-fn agrees<S>(decision: Decision<S>, before: &S, told: &Outcome) -> Option<S>
+fn agrees<S>(decision: Decision<S>, before: &S, observed: &Outcome) -> Option<S>
 where
     S: Clone,
 {
-    match (decision, told) {
+    match (decision, observed) {
         (Decision::Done { after, .. }, Outcome::Unknown) => Some(after),
         (Decision::No(_), Outcome::Unknown) => Some(before.clone()),
-        (Decision::Done { version, changed, after }, Outcome::Confirmed { version: told, changed: also, .. }) => {
-            (version == *told && changed == *also).then_some(after)
+        (Decision::Done { version, changed, after }, Outcome::Confirmed { version: observed, changed: also, .. }) => {
+            (version == *observed && changed == *also).then_some(after)
         }
-        (Decision::Done { version, after, .. }, Outcome::Delivered { version: told, .. }) => {
-            (version == *told).then_some(after)
+        (Decision::Done { version, after, .. }, Outcome::Delivered { version: observed, .. }) => {
+            (version == *observed).then_some(after)
         }
         (_, Outcome::Refused { code, .. }) if is_about_the_request(*code) => Some(before.clone()),
         (Decision::No(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| before.clone()),
@@ -68,9 +68,9 @@ impl Specification for OneRecord {
         None
     }
 
-    fn step(&self, state: &Self::State, (operation, told): &(Operation, Outcome)) -> Option<Self::State> {
+    fn step(&self, state: &Self::State, (operation, observed): &(Operation, Outcome)) -> Option<Self::State> {
         let decision = match (operation, state) {
-            (Operation::ReadRecord { .. }, _) => return record_read(state, told),
+            (Operation::ReadRecord { .. }, _) => return record_read(state, observed),
             (Operation::AddRecord { value, .. }, None) => {
                 Decision::Done { version: 1, changed: true, after: Some((1, *value)) }
             }
@@ -85,12 +85,12 @@ impl Specification for OneRecord {
             (Operation::AmendRecord { .. }, Some(_)) => Decision::No(refusal::STALE_VERSION),
             _ => return None,
         };
-        agrees(decision, state, told)
+        agrees(decision, state, observed)
     }
 }
 
-fn record_read(state: &Option<(u32, u64)>, told: &Outcome) -> Option<Option<(u32, u64)>> {
-    let fits = match (told, state) {
+fn record_read(state: &Option<(u32, u64)>, observed: &Outcome) -> Option<Option<(u32, u64)>> {
+    let fits = match (observed, state) {
         (Outcome::Record { version, value, .. }, Some((current, number))) => {
             version == current && *value == Some(*number)
         }
@@ -115,7 +115,7 @@ impl Specification for OneDay {
         Rc::default()
     }
 
-    fn step(&self, state: &Bookings, (operation, told): &(Operation, Outcome)) -> Option<Bookings> {
+    fn step(&self, state: &Bookings, (operation, observed): &(Operation, Outcome)) -> Option<Bookings> {
         let decision = match operation {
             Operation::Book { appointment, patient, slot } => book(state, *appointment, *patient, *slot),
             Operation::Move { appointment, seen, slot } => {
@@ -125,7 +125,7 @@ impl Specification for OneDay {
                 with(state, *appointment, *seen, |booking| change(state, booking, *to))
             }
             Operation::ListAgenda { unit, .. } => {
-                let fits = match told {
+                let fits = match observed {
                     Outcome::Agenda { bookings, .. } => agenda(state, *unit) == *bookings,
                     Outcome::Unknown | Outcome::NotDone { .. } => true,
                     _ => false,
@@ -134,7 +134,7 @@ impl Specification for OneDay {
             }
             _ => return None,
         };
-        agrees(decision, state, told)
+        agrees(decision, state, observed)
     }
 }
 
@@ -156,7 +156,7 @@ fn collide(one: &Booking, other: &Booking) -> bool {
     let shared = one.slot.practitioner == other.slot.practitioner
         || one.slot.room == other.slot.room
         || one.patient == other.patient;
-    shared && one.id != other.id && one.slot.meets(&other.slot)
+    shared && one.id != other.id && one.slot.overlaps(&other.slot)
 }
 
 fn is_taken(bookings: &Bookings, wanted: &Booking) -> bool {
@@ -263,8 +263,8 @@ mod tests {
             (book(2, 1, slot(2, 2, 2, 9, 12)), true),
             (book(2, 1, slot(1, 1, 1, 10, 12)), false),
         ] {
-            let told = |outcome| day(&[first.clone(), (second.clone(), outcome)]).is_some();
-            assert_eq!((told(yes(1)), told(no(refusal::SLOT_TAKEN))), (!taken, taken), "{second:?}");
+            let observed = |outcome| day(&[first.clone(), (second.clone(), outcome)]).is_some();
+            assert_eq!((observed(yes(1)), observed(no(refusal::SLOT_TAKEN))), (!taken, taken), "{second:?}");
         }
     }
 
@@ -302,8 +302,8 @@ mod tests {
     fn a_record_has_one_writer_for_each_version() {
         let amend = |seen, value| Operation::AmendRecord { record: id(1), seen, value };
         let read = |version, value| {
-            let told = Outcome::Record { version, value: Some(value), as_of: AsOf { index: 1, node: 1 } };
-            (Operation::ReadRecord { record: id(1), local: false }, told)
+            let observed = Outcome::Record { version, value: Some(value), as_of: AsOf { index: 1, node: 1 } };
+            (Operation::ReadRecord { record: id(1), local: false }, observed)
         };
         let add = |value| Operation::AddRecord { record: id(1), patient: id(2), unit: id(3), value };
         let run = |calls: &[(Operation, Outcome)]| {

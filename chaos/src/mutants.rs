@@ -4,9 +4,9 @@
 
 mod traps;
 
-use crate::simulated::{SEED_TIME_MAX, Told, nodes_of, one};
+use crate::simulated::{SEED_TIME_MAX, SeedReport, nodes_of, one};
 use anyhow::ensure;
-use plantao_chaos_common::ground::{Ground, beside, exit, say, until_signal};
+use plantao_chaos_common::ground::{CommonOptions, exit, find_program, say, until_signal};
 use plantao_domain::planted::{Bug, MARK};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
-use traps::{FaultScenario, Trap};
+use traps::{BugDetection, FaultScenario};
 
 /// Which bugs, and how many seeds each gets.
 #[derive(Debug, clap::Args)]
@@ -42,7 +42,7 @@ pub(crate) struct Mutants {
     #[arg(short, long, value_enum, default_value_t = Output::Table)]
     output: Output,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// A seed, and the faults that it chooses from.
@@ -50,13 +50,13 @@ type Run = (u64, FaultScenario);
 
 impl Mutants {
     /// The seeds for one bug, in the order in which they run.
-    fn seeds(&self, trap: Trap) -> impl Iterator<Item = u64> + use<> {
+    fn seeds(&self, trap: BugDetection) -> impl Iterator<Item = u64> + use<> {
         let others = (self.seed..).filter(move |seed| *seed != trap.seed);
         [trap.seed].into_iter().chain(others).take(usize::try_from(self.seeds).unwrap_or(usize::MAX))
     }
 
     /// Prints a progress line, unless the output is JSON.
-    fn tell(&self, line: &str) {
+    fn print_progress(&self, line: &str) {
         if self.output == Output::Table {
             say(line);
         }
@@ -78,7 +78,7 @@ fn named(name: &str) -> Result<Bug, String> {
 
 /// The result of the search for one planted bug.
 #[derive(Clone, Debug, Serialize)]
-struct Fate {
+struct BugResult {
     bug: &'static str,
     place: &'static str,
     what: &'static str,
@@ -102,7 +102,7 @@ struct Table {
     controls: usize,
     caught: usize,
     survived: Vec<&'static str>,
-    bugs: Vec<Fate>,
+    bugs: Vec<BugResult>,
 }
 
 /// Exits with code 0 only if every bug was caught and every control run passed.
@@ -112,7 +112,7 @@ pub(crate) async fn run(arguments: &Mutants) -> anyhow::Result<ExitCode> {
 
 async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     let hint = "cargo build --workspace --features plantao-chaos/planted --bin chaos-planted";
-    let program = beside(None, "chaos-planted", hint)?;
+    let program = find_program(None, "chaos-planted", hint)?;
     let is_planted = memchr::memmem::find(&std::fs::read(&program)?, MARK.as_bytes()).is_some();
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
@@ -122,30 +122,32 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
-        let trap = Trap::of(bug);
+        let trap = BugDetection::of(bug);
         let commands =
-            arguments.seeds(trap).map(|seed| (seed, words(arguments, (seed, trap.weather), Some(bug)))).collect();
+            arguments.seeds(trap).map(|seed| (seed, words(arguments, (seed, trap.scenario), Some(bug)))).collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
-            anyhow::Ok((nth, hunt(bug, program, commands).await))
+            anyhow::Ok((nth, run_until_caught(bug, program, commands).await))
         });
     }
     let mut fates = BTreeMap::new();
     while let Some(ended) = under_way.join_next().await {
-        let (nth, fate) = ended??;
-        arguments.tell(&format!("{} of {}: {}", fates.len() + 1, bugs.len(), fate.line()));
-        fates.insert(nth, fate);
+        let (nth, bug_result) = ended??;
+        arguments.print_progress(&format!("{} of {}: {}", fates.len() + 1, bugs.len(), bug_result.line()));
+        fates.insert(nth, bug_result);
     }
-    let bugs: Vec<Fate> = fates.into_values().collect();
-    let run_of = |fate: &Fate| Some((fate.seed?, Trap::of(Bug::named(fate.bug)?).weather));
+    let bugs: Vec<BugResult> = fates.into_values().collect();
+    let run_of =
+        |bug_result: &BugResult| Some((bug_result.seed?, BugDetection::of(Bug::named(bug_result.bug)?).scenario));
     let catching: BTreeSet<Run> = bugs.iter().filter_map(run_of).collect();
     control(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
-    let survived: Vec<&str> = bugs.iter().filter(|fate| fate.seed.is_none()).map(|fate| fate.bug).collect();
+    let survived: Vec<&str> =
+        bugs.iter().filter(|bug_result| bug_result.seed.is_none()).map(|bug_result| bug_result.bug).collect();
     let caught = bugs.len() - survived.len();
     let table = Table { schema_version: 1, controls, caught, survived, bugs };
-    arguments.ground.write(&table)?;
+    arguments.common.write(&table)?;
     match arguments.output {
         Output::Json => say(&serde_json::to_string_pretty(&table)?),
         Output::Table => table.say(),
@@ -161,24 +163,24 @@ async fn control(
     runs: &BTreeSet<Run>,
 ) -> anyhow::Result<()> {
     let mut under_way = JoinSet::new();
-    for &(seed, weather) in runs {
+    for &(seed, scenario) in runs {
         let (words, program, permits) =
-            (words(arguments, (seed, weather), None), program.to_owned(), Arc::clone(permits));
+            (words(arguments, (seed, scenario), None), program.to_owned(), Arc::clone(permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
             one(program, words, seed, SEED_TIME_MAX).await
         });
     }
     for told in under_way.join_all().await {
-        let Told { seed, verdict, report, .. } = told?;
+        let SeedReport { seed, verdict, report, .. } = told?;
         ensure!(verdict == "pass", "seed {seed} without a bug ends as {verdict}, so nothing is shown: {report}");
-        arguments.tell(&format!("seed {seed} without a bug: pass"));
+        arguments.print_progress(&format!("seed {seed} without a bug: pass"));
     }
     Ok(())
 }
 
-fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<String> {
-    let FaultScenario { profile, faults, seconds, all_careless } = weather;
+fn words(arguments: &Mutants, (seed, scenario): Run, bug: Option<Bug>) -> Vec<String> {
+    let FaultScenario { profile, faults, seconds, all_careless } = scenario;
     let [nodes, seed, seconds] = [nodes_of(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());
     let mut words =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
@@ -186,38 +188,39 @@ fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<Str
     words.push(faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(","));
     words.extend(all_careless.then(|| "--careless".to_owned()));
     words.extend(
-        bug.into_iter().flat_map(|bug| ["--bug", bug.name(), "--until", Trap::of(bug).check].map(str::to_owned)),
+        bug.into_iter()
+            .flat_map(|bug| ["--bug", bug.name(), "--until", BugDetection::of(bug).check].map(str::to_owned)),
     );
     words
 }
 
 /// Runs one seed after another until the bug's check catches the bug.
-async fn hunt(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> Fate {
-    let mut fate = Fate::of(bug);
+async fn run_until_caught(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> BugResult {
+    let mut bug_result = BugResult::of(bug);
     for (seed, words) in commands {
-        fate.seeds += 1;
+        bug_result.seeds += 1;
         match one(program.clone(), words, seed, SEED_TIME_MAX).await {
             Ok(told) if told.verdict == "violation" => {
-                fate.note(seed, &told.report);
-                if fate.seed.is_some() {
-                    return fate;
+                bug_result.note(seed, &told.report);
+                if bug_result.seed.is_some() {
+                    return bug_result;
                 }
             }
             Ok(told) if told.verdict == "pass" => {}
             // A harness failure neither catches nor clears the bug.
-            Ok(_) | Err(_) => fate.failures += 1,
+            Ok(_) | Err(_) => bug_result.failures += 1,
         }
     }
-    fate
+    bug_result
 }
 
-impl Fate {
+impl BugResult {
     fn of(bug: Bug) -> Self {
         Self {
             bug: bug.name(),
             place: bug.place(),
             what: bug.what(),
-            check: Trap::of(bug).check,
+            check: BugDetection::of(bug).check,
             other_checks: BTreeSet::new(),
             seed: None,
             seeds: 0,
@@ -254,7 +257,7 @@ impl Table {
     fn say(&self) {
         say("| bug | where | what goes wrong | caught by | seed | after |");
         say("|---|---|---|---|---|---|");
-        for Fate { bug, place, what, check, seed, seeds, .. } in &self.bugs {
+        for BugResult { bug, place, what, check, seed, seeds, .. } in &self.bugs {
             let seed = seed.map_or_else(|| "**survived**".to_owned(), |seed| seed.to_string());
             say(&format!("| {bug} | `{place}` | {what} | {check} | {seed} | {seeds} |"));
         }
@@ -272,15 +275,15 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn only_the_check_that_is_meant_for_a_bug_catches_it() {
+    fn planted_bug_counts_as_caught_only_by_its_intended_check() {
         let report = |checks: &[&str]| {
             let violations = Vec::from_iter(checks.iter().map(|check| json!({ "check": check, "what": check })));
             json!({ "findings": { "violations": violations } })
         };
-        let mut fate = Fate::of(Bug::CheckpointUnsynced);
-        fate.note(1, &report(&["rot"]));
-        assert!(fate.line().contains("SURVIVED") && fate.line().contains("rot"), "{}", fate.line());
-        fate.note(2, &report(&["digest", "durable checkpoint"]));
-        assert_eq!((fate.seed, fate.first.as_str()), (Some(2), "durable checkpoint"));
+        let mut bug_result = BugResult::of(Bug::CheckpointUnsynced);
+        bug_result.note(1, &report(&["rot"]));
+        assert!(bug_result.line().contains("SURVIVED") && bug_result.line().contains("rot"), "{}", bug_result.line());
+        bug_result.note(2, &report(&["digest", "durable checkpoint"]));
+        assert_eq!((bug_result.seed, bug_result.first.as_str()), (Some(2), "durable checkpoint"));
     }
 }

@@ -1,6 +1,6 @@
 //! Plots a run as plain SVG: confirmed writes per second, and the time span of every fault.
 
-use crate::report::came;
+use crate::report::injected;
 use crate::run::{RunTimeline, Span};
 use std::fmt::Write;
 
@@ -13,21 +13,21 @@ const TOP: f64 = 40.0;
 const STEP_NS: u64 = 250_000_000;
 
 /// Returns the SVG text.
-pub(crate) fn draw(seed: u64, course: &RunTimeline) -> String {
-    let length = course.ended_ns.saturating_sub(course.began_ns).max(1);
+pub(crate) fn draw(seed: u64, timeline: &RunTimeline) -> String {
+    let length = timeline.ended_ns.saturating_sub(timeline.began_ns).max(1);
     let steps = usize::try_from(length / STEP_NS + 1).unwrap_or(1);
     let mut counts = vec![0_u32; steps];
-    for call in course.calls.iter().filter(|call| call.confirmed_at().is_some()) {
-        let at = call.returned_ns.unwrap_or(0).saturating_sub(course.began_ns) / STEP_NS;
+    for call in timeline.calls.iter().filter(|call| call.confirmed_at().is_some()) {
+        let at = call.returned_ns.unwrap_or(0).saturating_sub(timeline.began_ns) / STEP_NS;
         if let Some(count) = usize::try_from(at).ok().and_then(|at| counts.get_mut(at)) {
             *count += 1;
         }
     }
     let most = f64::from(counts.iter().copied().max().unwrap_or(0).max(1));
-    let x = |ns: u64| LEFT + ns.saturating_sub(course.began_ns) as f64 / length as f64 * (WIDTH - LEFT - 20.0);
+    let x = |ns: u64| LEFT + ns.saturating_sub(timeline.began_ns) as f64 / length as f64 * (WIDTH - LEFT - 20.0);
     let y = |count: u32| TOP + PLOT_HEIGHT * (1.0 - f64::from(count) / most);
 
-    let came: Vec<&Span> = came(&course.spans).collect();
+    let came: Vec<&Span> = injected(&timeline.spans).collect();
     let mut names: Vec<&str> = came.iter().map(|span| span.fault.kind().name()).collect();
     names.sort_unstable();
     names.dedup();
@@ -58,10 +58,10 @@ pub(crate) fn draw(seed: u64, course: &RunTimeline) -> String {
     let points: Vec<String> = counts
         .iter()
         .enumerate()
-        .map(|(step, count)| format!("{:.1},{:.1}", x(course.began_ns + step as u64 * STEP_NS), y(*count)))
+        .map(|(step, count)| format!("{:.1},{:.1}", x(timeline.began_ns + step as u64 * STEP_NS), y(*count)))
         .collect();
     line(format!("<polyline points=\"{}\" fill=\"none\" stroke=\"#136\" stroke-width=\"1.5\"/>", points.join(" ")));
-    let healed = x(course.healed_ns);
+    let healed = x(timeline.healed_ns);
     line(format!("<line x1=\"{healed:.1}\" x2=\"{healed:.1}\" y1=\"{TOP}\" y2=\"{base}\" stroke=\"#393\"/>"));
     line(format!("<text x=\"{:.1}\" y=\"{:.1}\" fill=\"#393\">healed</text>", healed + 4.0, TOP + 12.0));
     let per_second = most * 1e9 / STEP_NS as f64;
@@ -69,7 +69,7 @@ pub(crate) fn draw(seed: u64, course: &RunTimeline) -> String {
     line(format!("<text x=\"8\" y=\"{base}\">0</text>"));
     line(format!("<line x1=\"{LEFT}\" x2=\"{:.1}\" y1=\"{base}\" y2=\"{base}\" stroke=\"#999\"/>", WIDTH - 20.0));
     for second in (0..=length / 1_000_000_000).step_by(10) {
-        let at = x(course.began_ns + second * 1_000_000_000);
+        let at = x(timeline.began_ns + second * 1_000_000_000);
         line(format!("<text x=\"{at:.1}\" y=\"{:.1}\" fill=\"#666\">{second} s</text>", base + 14.0));
     }
     svg.push_str("</svg>\n");
@@ -79,7 +79,7 @@ pub(crate) fn draw(seed: u64, course: &RunTimeline) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::faults::{Fault, Whom};
+    use crate::faults::{Fault, FaultTarget};
     use crate::history::tests::{call, id};
     use crate::history::{Operation, Outcome};
 
@@ -91,14 +91,14 @@ mod tests {
         };
         let write = Operation::RegisterRoom { room: id(1), unit: id(2) };
         let confirmed = Outcome::Confirmed { version: 1, changed: true, index: 1 };
-        let course = RunTimeline {
+        let timeline = RunTimeline {
             calls: vec![call(1, Some(500_000_000), write, confirmed)],
-            spans: vec![span(Fault::Kill(Whom::Leader), None), span(Fault::KillAll, Some("down"))],
+            spans: vec![span(Fault::Kill(FaultTarget::Leader), None), span(Fault::KillAll, Some("down"))],
             began_ns: 0,
             healed_ns: 4_000_000_000,
             ended_ns: 5_000_000_000,
         };
-        let svg = draw(7, &course);
+        let svg = draw(7, &timeline);
         assert!(svg.contains(">kill</text>") && !svg.contains("kill-all"), "{svg}");
         // The fault starts at second 2 of 5, so at two fifths of the plot's width.
         assert!(svg.contains("<rect x=\"550.0\""), "{svg}");

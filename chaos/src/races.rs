@@ -14,8 +14,8 @@ use crate::workload::{AGENDA_START_MS, agenda_of, write};
 use anyhow::{Context, bail};
 use futures_util::stream::{self, StreamExt};
 use plantao_chaos_common::aftermath::{copies_are_equal, say_copies};
-use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::ground::{CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal};
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_network::checks::{OverlapReport, overlaps};
 use plantao_proto::public::v1;
@@ -58,7 +58,7 @@ pub(crate) struct Races {
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -94,13 +94,13 @@ impl Figures {
 }
 
 pub(crate) async fn run(arguments: &Races) -> anyhow::Result<ExitCode> {
-    let standing = arguments.ground.stand()?;
-    until_signal(measure(arguments, &standing)).await
+    let workspace = arguments.common.workspace()?;
+    until_signal(measure(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &Races, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Races, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
-    let mut site = Site::wired(standing, "chaos races").await?;
+    let mut site = Site::wired(workspace, "chaos races").await?;
     let cluster = site.network.connect(&ConnectOptions::default())?;
     let people = Arc::new(People::of(arguments.seed));
     people.register(&cluster).await?;
@@ -140,27 +140,27 @@ async fn measure(arguments: &Races, standing: &Standing) -> anyhow::Result<ExitC
     figures.took_ms = millis(begun.elapsed());
     figures.held = figures.faults == 0 && figures.overlaps.holds() && figures.digests_equal;
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     Ok(exit(figures.held))
 }
 
 /// Cuts and heals links until the future is dropped.
 async fn cutting(site: &mut Site, seed: u64, count: &mut u64) -> anyhow::Result<ExitCode> {
-    let mut chance = Chance::of(seed, 2);
+    let mut rng = SeededRng::of(seed, 2);
     let nodes = site.network.nodes().len();
     loop {
-        tokio::time::sleep(chance.between(WHOLE[0], WHOLE[1])).await;
+        tokio::time::sleep(rng.between(WHOLE[0], WHOLE[1])).await;
         let mut cuts = Cuts::default();
-        let one = usize::try_from(chance.below(nodes as u64))?;
-        let other = (one + 1 + usize::try_from(chance.below(nodes as u64 - 1))?) % nodes;
-        match chance.below(3) {
+        let one = usize::try_from(rng.below(nodes as u64))?;
+        let other = (one + 1 + usize::try_from(rng.below(nodes as u64 - 1))?) % nodes;
+        match rng.below(3) {
             0 => cuts.isolate(one, nodes),
             1 => cuts.pairs.extend([(one, other), (other, one)]),
             _ => drop(cuts.pairs.insert((one, other))),
         }
         site.cut(&cuts)?;
         *count += 1;
-        tokio::time::sleep(chance.between(CUT[0], CUT[1])).await;
+        tokio::time::sleep(rng.between(CUT[0], CUT[1])).await;
         site.cut(&Cuts::default())?;
     }
 }
@@ -176,8 +176,8 @@ struct People {
 
 impl People {
     fn of(seed: u64) -> Self {
-        let mut chance = Chance::of(seed, 0);
-        let mut ids = |count: u64| (0..count).map(|_| chance.id()).collect::<Vec<_>>();
+        let mut rng = SeededRng::of(seed, 0);
+        let mut ids = |count: u64| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
         Self {
             units: ids(2),
             practitioners: ids(CONTENDERS_MAX),
@@ -225,18 +225,18 @@ struct Race {
 }
 
 /// The responses in one race, by booking id.
-struct Told {
+struct RaceResponses {
     nth: u64,
     answers: BTreeMap<Id, Outcome>,
 }
 
 impl Race {
     fn draw(arguments: &Races, people: &People, nth: u64) -> Self {
-        let mut chance = Chance::of(arguments.seed, (1 << 32) + nth);
-        let count = usize::try_from(2 + chance.below(arguments.clients - 1)).unwrap_or(2);
-        let from = usize::try_from(chance.below(CONTENDERS_MAX)).unwrap_or(0);
+        let mut rng = SeededRng::of(arguments.seed, (1 << 32) + nth);
+        let count = usize::try_from(2 + rng.below(arguments.clients - 1)).unwrap_or(2);
+        let from = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
         // Chooses what all contenders share: the professional, the room or the patient.
-        let shared = chance.below(3);
+        let shared = rng.below(3);
         let wanted = (0..count).map(|contender| {
             let own = |ids: &[Id], kind: u64| {
                 let at = if kind == shared { from } else { from + contender };
@@ -246,18 +246,18 @@ impl Race {
             let (patient, _) = own(&people.patients, 2);
             // Every booking covers minute 30 of the race's hour, so any two of them overlap.
             let hour = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * HOUR_MS;
-            let minutes = |chance: &mut Chance| i64::try_from(chance.below(30)).unwrap_or(0) * MINUTE_MS;
-            let start_ms = hour + minutes(&mut chance);
-            let end_ms = hour + 31 * MINUTE_MS + minutes(&mut chance);
+            let minutes = |rng: &mut SeededRng| i64::try_from(rng.below(30)).unwrap_or(0) * MINUTE_MS;
+            let start_ms = hour + minutes(&mut rng);
+            let end_ms = hour + 31 * MINUTE_MS + minutes(&mut rng);
             let slot = Slot { unit: people.unit(of), practitioner, room, start_ms, end_ms };
-            let appointment = chance.id();
-            (chance.id(), Operation::Book { appointment, patient, slot })
+            let appointment = rng.id();
+            (rng.id(), Operation::Book { appointment, patient, slot })
         });
         Self { nth, wanted: wanted.collect() }
     }
 
     /// Sends all requests at the same moment.
-    async fn run(self, cluster: &Cluster) -> Told {
+    async fn run(self, cluster: &Cluster) -> RaceResponses {
         let line = Arc::new(Barrier::new(self.wanted.len()));
         let mut programs = JoinSet::new();
         for (nth, (request, operation)) in self.wanted.into_iter().enumerate() {
@@ -270,12 +270,17 @@ impl Race {
             });
         }
         let answers = programs.join_all().await.into_iter().flatten().collect();
-        Told { nth: self.nth, answers }
+        RaceResponses { nth: self.nth, answers }
     }
 }
 
 /// Compares the responses with the final agenda.
-async fn judge(cluster: &Cluster, people: &People, all: Vec<Told>, figures: &mut Figures) -> anyhow::Result<()> {
+async fn judge(
+    cluster: &Cluster,
+    people: &People,
+    all: Vec<RaceResponses>,
+    figures: &mut Figures,
+) -> anyhow::Result<()> {
     let hours = i64::try_from(all.len()).context("too many races")?;
     let whole = (AGENDA_START_MS, AGENDA_START_MS + hours * HOUR_MS);
     let mut held: BTreeMap<i64, Vec<Booking>> = BTreeMap::new();
@@ -284,7 +289,7 @@ async fn judge(cluster: &Cluster, people: &People, all: Vec<Told>, figures: &mut
             held.entry((booking.slot.start_ms - AGENDA_START_MS).div_euclid(HOUR_MS)).or_default().push(booking);
         }
     }
-    for Told { nth, answers } in all {
+    for RaceResponses { nth, answers } in all {
         figures.races += 1;
         figures.bookings_wanted += answers.len() as u64;
         let hour = i64::try_from(nth).unwrap_or(i64::MAX);
@@ -346,7 +351,7 @@ fn conclude(figures: &Figures) {
          {unknown} unknown, {not_done} not done; {without_winner} races that the network could not decide in time",
         figures.took_ms / 1_000
     ));
-    say(&format!("at most one holder in each, and what was told is true: {}", yes(figures.faults == 0)));
+    say(&format!("at most one holder in each, and what was told is true: {}", pass_or_fail(figures.faults == 0)));
     for fault in &figures.first_faults {
         say(&format!("  {fault}"));
     }
@@ -389,7 +394,7 @@ mod tests {
                 for (other_patient, other) in &slots[..at] {
                     let shared =
                         [slot.practitioner == other.practitioner, slot.room == other.room, patient == other_patient];
-                    assert!(slot.meets(other) && shared.iter().filter(|same| **same).count() == 1, "{shared:?}");
+                    assert!(slot.overlaps(other) && shared.iter().filter(|same| **same).count() == 1, "{shared:?}");
                     kinds.insert(shared);
                 }
             }

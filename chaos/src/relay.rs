@@ -9,7 +9,7 @@
 use anyhow::{Context, bail};
 use bytes::{Bytes, BytesMut};
 use plantao_chaos_common::ground::say;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use std::io::{BufRead, Write};
 use std::net::SocketAddr;
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitCode, Stdio};
@@ -27,7 +27,7 @@ const READ_BYTES: usize = 16 << 10;
 const WAITING_MAX: usize = 64;
 
 /// The minimum and maximum delay.
-type Late = [Duration; 2];
+type DelayRange = [Duration; 2];
 
 /// Where it stands.
 #[derive(Debug, clap::Args)]
@@ -48,7 +48,7 @@ pub(crate) async fn serve(arguments: &Serve) -> anyhow::Result<ExitCode> {
     let listener =
         TcpListener::bind(arguments.listen).await.with_context(|| format!("cannot listen on {}", arguments.listen))?;
     let (tell, late) = watch::channel([Duration::ZERO; 2]);
-    tokio::spawn(accept(listener, arguments.to, late, Chance::of(arguments.seed, 0)));
+    tokio::spawn(accept(listener, arguments.to, late, SeededRng::of(arguments.seed, 0)));
     say("ready");
     let mut lines = tokio::io::BufReader::new(tokio::io::stdin()).lines();
     while let Some(line) = lines.next_line().await? {
@@ -63,18 +63,18 @@ pub(crate) async fn serve(arguments: &Serve) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn parse(line: &str) -> Option<Late> {
+fn parse(line: &str) -> Option<DelayRange> {
     let (least, most) = line.strip_prefix("delay ")?.split_once(' ')?;
     let millis = |text: &str| text.parse().ok().map(Duration::from_millis);
     Some([millis(least)?, millis(most)?]).filter(|[least, most]| least <= most)
 }
 
-async fn accept(listener: TcpListener, to: SocketAddr, late: watch::Receiver<Late>, mut chance: Chance) {
+async fn accept(listener: TcpListener, to: SocketAddr, late: watch::Receiver<DelayRange>, mut rng: SeededRng) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
         let Ok((caller, _)) = listener.accept().await else { continue };
-        let (there, back) = (Chance::of(chance.word(), 0), Chance::of(chance.word(), 1));
+        let (there, back) = (SeededRng::of(rng.word(), 0), SeededRng::of(rng.word(), 1));
         let late = late.clone();
         tokio::spawn(async move {
             // If the node is down, the proxy closes the caller's connection.
@@ -92,8 +92,8 @@ async fn accept(listener: TcpListener, to: SocketAddr, late: watch::Receiver<Lat
 async fn pump(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
-    late: watch::Receiver<Late>,
-    mut chance: Chance,
+    late: watch::Receiver<DelayRange>,
+    mut rng: SeededRng,
 ) {
     let (send, mut waiting) = mpsc::channel::<(Instant, Bytes)>(WAITING_MAX);
     let reading = async move {
@@ -106,7 +106,7 @@ async fn pump(
             }
             let [least, most] = *late.borrow();
             // Bytes must not overtake bytes that were read earlier.
-            due = due.max(Instant::now() + chance.between(least, most));
+            due = due.max(Instant::now() + rng.between(least, most));
             if send.send((due, buffer.split().freeze())).await.is_err() {
                 return;
             }
@@ -192,7 +192,7 @@ mod tests {
         let (to, mut other) = tokio::io::duplex(1 << 16);
         let late = Duration::from_millis(50)..=Duration::from_millis(400);
         let (_tell, told) = watch::channel([*late.start(), *late.end()]);
-        tokio::spawn(pump(from, to, told, Chance::of(7, 0)));
+        tokio::spawn(pump(from, to, told, SeededRng::of(7, 0)));
         let began = Instant::now();
         // Stay below `WAITING_MAX`: bytes that wait for room in the queue would be delayed for longer.
         for nth in 0..50_u8 {

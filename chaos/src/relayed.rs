@@ -10,7 +10,7 @@ use crate::process::nat::HUB;
 use crate::process::site::Site;
 use crate::relay::Relay;
 use anyhow::Context as _;
-use plantao_chaos_common::ground::{Ground, Standing, bytes, exit, say, until_signal, yes};
+use plantao_chaos_common::ground::{CommonOptions, Workspace, bytes, exit, pass_or_fail, say, until_signal};
 use plantao_client::bench::Gallery;
 use plantao_client::config::{Context, KnownNode};
 use plantao_client::{Cluster, ConnectOptions, Id};
@@ -41,7 +41,7 @@ pub(crate) struct Relayed {
     #[arg(long, default_value = "30MB", value_parser = bytes)]
     bytes: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
@@ -55,12 +55,12 @@ struct Figures {
 }
 
 pub(crate) async fn run(arguments: &Relayed) -> anyhow::Result<ExitCode> {
-    let standing = arguments.ground.stand()?;
-    until_signal(measure(arguments, &standing)).await
+    let workspace = arguments.common.workspace()?;
+    until_signal(measure(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &Relayed, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let mut site = Site::wired(standing, "chaos relayed").await?;
+async fn measure(arguments: &Relayed, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut site = Site::wired(workspace, "chaos relayed").await?;
     let cluster = site.network.connect(&ConnectOptions::default())?;
     let stage = Stage::prepare(&cluster, Work::Ordinary).await?;
     let patient = *stage.patients().first().context("a stage without patients")?;
@@ -70,7 +70,7 @@ async fn measure(arguments: &Relayed, standing: &Standing) -> anyhow::Result<Exi
     let late_ms = [arguments.delay_ms; 2];
     site.cut(&Cuts { late_ms, ..Cuts::default() })?;
     let wires = site.wires()?;
-    (0..=HUB).try_for_each(|at| wires.thin(at, Some(arguments.mbit * 1_000)))?;
+    (0..=HUB).try_for_each(|at| wires.limit_rate(at, Some(arguments.mbit * 1_000)))?;
     let of_unit = |port| SocketAddr::from((wires.address(0), port));
     let (late, closed) = (of_unit(LATE_PORT), of_unit(CLOSED_PORT).to_string());
     let mut line = Relay::start(&wires.words(0), late, wires.endpoints(0).public, 0)?;
@@ -95,8 +95,8 @@ async fn measure(arguments: &Relayed, standing: &Standing) -> anyhow::Result<Exi
     say(&format!(
         "direct: {direct_mbit:.1} Mbit/s; relayed: {relayed_mbit:.1} Mbit/s; elections meanwhile: {elections}"
     ));
-    say(&format!("at least half as fast, without an election: {}", yes(held)));
-    arguments.ground.write(&Figures { schema_version: 1, direct_mbit, relayed_mbit, elections, held })?;
+    say(&format!("at least half as fast, without an election: {}", pass_or_fail(held)));
+    arguments.common.write(&Figures { schema_version: 1, direct_mbit, relayed_mbit, elections, held })?;
     site.network.stop_all().await?;
     Ok(exit(held))
 }

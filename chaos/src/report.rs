@@ -3,7 +3,7 @@
 use crate::checks::Findings;
 use crate::history::{self, Call, Outcome};
 use crate::plot;
-use crate::run::{Run, RunTimeline, Span, Story, Verdict, again};
+use crate::run::{Run, RunTimeline, SeedResult, Span, Verdict, repeat_command};
 use anyhow::Context;
 use plantao_chaos_common::ground::say;
 use serde::Serialize;
@@ -54,9 +54,9 @@ pub(crate) struct Report {
 
 impl Report {
     /// Builds the report of a seed that ran to its end.
-    pub(crate) fn of(arguments: &Run, seed: u64, story: &Story) -> Self {
-        let RunTimeline { spans, began_ns, healed_ns, ended_ns, .. } = &story.course;
-        let mut rows: Vec<u8> = came(spans).flat_map(|span| span.fault.kind().rows()).copied().collect();
+    pub(crate) fn of(arguments: &Run, seed: u64, story: &SeedResult) -> Self {
+        let RunTimeline { spans, began_ns, healed_ns, ended_ns, .. } = &story.timeline;
+        let mut rows: Vec<u8> = injected(spans).flat_map(|span| span.fault.kind().rows()).copied().collect();
         rows.sort_unstable();
         rows.dedup();
         let ms = |ns: u64| ns / 1_000_000;
@@ -65,13 +65,13 @@ impl Report {
             seed,
             verdict: if story.findings.count == 0 { Verdict::Pass } else { Verdict::Violation },
             failure: None,
-            again: again(arguments, seed),
-            outcomes: outcomes(&story.course.calls),
+            again: repeat_command(arguments, seed),
+            outcomes: outcomes(&story.timeline.calls),
             faults: counted(spans),
             rows,
             left_out: spans.iter().filter(|span| span.left_out.is_some()).count() as u64,
-            silence_ms: ms(silence(&story.course.calls, *began_ns, *healed_ns)),
-            silence_healed_ms: ms(silence(&story.course.calls, *healed_ns, *ended_ns)),
+            silence_ms: ms(silence(&story.timeline.calls, *began_ns, *healed_ns)),
+            silence_healed_ms: ms(silence(&story.timeline.calls, *healed_ns, *ended_ns)),
             memory_bytes: story.memory_bytes,
             disks: story.disks.clone(),
             without: story.without.clone(),
@@ -86,7 +86,7 @@ impl Report {
             seed,
             verdict: Verdict::HarnessFailure,
             failure: Some(failure),
-            again: again(arguments, seed),
+            again: repeat_command(arguments, seed),
             outcomes: Outcomes::default(),
             faults: BTreeMap::new(),
             rows: Vec::new(),
@@ -148,14 +148,14 @@ impl Report {
 }
 
 /// Returns the faults that were injected, without the skipped ones.
-pub(crate) fn came(spans: &[Span]) -> impl Iterator<Item = &Span> {
+pub(crate) fn injected(spans: &[Span]) -> impl Iterator<Item = &Span> {
     spans.iter().filter(|span| span.left_out.is_none())
 }
 
 /// Counts the injected faults by the name of their kind.
 pub(crate) fn counted(spans: &[Span]) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::new();
-    came(spans).for_each(|span| *counts.entry(span.fault.kind().name()).or_default() += 1);
+    injected(spans).for_each(|span| *counts.entry(span.fault.kind().name()).or_default() += 1);
     counts
 }
 
@@ -190,12 +190,17 @@ fn silence(calls: &[Call], from_ns: u64, to_ns: u64) -> u64 {
 }
 
 /// Writes `report.json`, `history.jsonl`, `faults.json` and `plot.svg` into a directory, and creates it if necessary.
-pub(crate) fn write(directory: &Path, seed: u64, report: &impl Serialize, course: &RunTimeline) -> anyhow::Result<()> {
+pub(crate) fn write(
+    directory: &Path,
+    seed: u64,
+    report: &impl Serialize,
+    timeline: &RunTimeline,
+) -> anyhow::Result<()> {
     put(directory, "report.json", &serde_json::to_vec_pretty(report)?)?;
-    put(directory, "faults.json", &serde_json::to_vec_pretty(&course.spans)?)?;
-    put(directory, "plot.svg", plot::draw(seed, course).as_bytes())?;
+    put(directory, "faults.json", &serde_json::to_vec_pretty(&timeline.spans)?)?;
+    put(directory, "plot.svg", plot::draw(seed, timeline).as_bytes())?;
     let mut history = Vec::new();
-    history::write(&course.calls, &mut history)?;
+    history::write(&timeline.calls, &mut history)?;
     put(directory, "history.jsonl", &history)
 }
 

@@ -1,6 +1,6 @@
 //! Injects and detects bit rot in stored chunks. A chunk is a file named after its digest.
 
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_node_store::crypto::chunk_seal::chunk_id;
 use std::fs;
 use std::io;
@@ -41,18 +41,18 @@ pub(crate) fn is_good_in(directories: &[PathBuf], place: &Path) -> bool {
 
 /// Flips a bit in a chunk below `directory` that has a good copy in one of `others`, because nothing could repair the last copy.
 /// Returns `false` if there is no such chunk.
-pub(crate) fn flip(directory: &Path, others: &[PathBuf], chance: &mut Chance) -> io::Result<bool> {
+pub(crate) fn flip(directory: &Path, others: &[PathBuf], rng: &mut SeededRng) -> io::Result<bool> {
     let mut files = chunk_files(directory)?;
     while !files.is_empty() {
-        let path = files.swap_remove(usize::try_from(chance.below(files.len() as u64)).unwrap_or(0));
+        let path = files.swap_remove(usize::try_from(rng.below(files.len() as u64)).unwrap_or(0));
         let Ok(place) = path.strip_prefix(directory) else { continue };
         if !is_good_in(others, place) {
             continue;
         }
         let mut bytes = fs::read(&path)?;
-        let at = usize::try_from(chance.below(bytes.len() as u64)).unwrap_or(0);
+        let at = usize::try_from(rng.below(bytes.len() as u64)).unwrap_or(0);
         let Some(byte) = bytes.get_mut(at) else { continue };
-        *byte ^= 1 << chance.below(8);
+        *byte ^= 1 << rng.below(8);
         fs::write(path, bytes)?;
         return Ok(true);
     }
@@ -71,17 +71,17 @@ mod tests {
         let name = chunk_id(&bytes).to_string();
         let [here, there] = ["here", "there"].map(|node| home.path().join(node));
         let file = |node: &Path| node.join(&name[..2]).join(&name);
-        let mut chance = Chance::of(1, 1);
+        let mut rng = SeededRng::of(1, 1);
         fs::create_dir_all(file(&here).parent().unwrap()).unwrap();
         fs::write(file(&here), &bytes).unwrap();
-        assert!(!flip(&here, std::slice::from_ref(&there), &mut chance).unwrap());
+        assert!(!flip(&here, std::slice::from_ref(&there), &mut rng).unwrap());
         assert_eq!(rotten(&here).unwrap(), [] as [PathBuf; 0]);
         fs::create_dir_all(file(&there).parent().unwrap()).unwrap();
         fs::write(file(&there), &bytes).unwrap();
-        assert!(flip(&here, std::slice::from_ref(&there), &mut chance).unwrap());
+        assert!(flip(&here, std::slice::from_ref(&there), &mut rng).unwrap());
         assert_eq!(rotten(&here).unwrap(), [file(&here)]);
         let flipped: u32 = fs::read(file(&here)).unwrap().iter().map(|byte| (byte ^ 7).count_ones()).sum();
         assert_eq!(flipped, 1);
-        assert!(!flip(&there, std::slice::from_ref(&here), &mut chance).unwrap());
+        assert!(!flip(&there, std::slice::from_ref(&here), &mut rng).unwrap());
     }
 }

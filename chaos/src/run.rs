@@ -11,7 +11,7 @@ use crate::faults::{Fault, Kind, Profile};
 use crate::history::Call;
 use crate::process::nat::Layout;
 use crate::{process, report, simulated};
-use plantao_chaos_common::ground::{EXIT_CANNOT, Ground, exit, say, until_signal};
+use plantao_chaos_common::ground::{CommonOptions, EXIT_CANNOT, exit, say, until_signal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -59,7 +59,7 @@ pub(crate) struct Run {
     #[command(flatten)]
     pub(crate) simulated: simulated::Settings,
     #[command(flatten)]
-    pub(crate) ground: Ground,
+    pub(crate) common: CommonOptions,
 }
 
 impl Run {
@@ -100,8 +100,8 @@ pub(crate) struct RunTimeline {
 
 /// Everything that the run of one seed produced.
 #[derive(Debug)]
-pub(crate) struct Story {
-    pub(crate) course: RunTimeline,
+pub(crate) struct SeedResult {
+    pub(crate) timeline: RunTimeline,
     pub(crate) findings: Findings,
     /// The peak resident memory of any node.
     pub(crate) memory_bytes: u64,
@@ -158,23 +158,23 @@ async fn seeds(arguments: &Run) -> anyhow::Result<ExitCode> {
     let (violations, failures) = (count(Verdict::Violation), count(Verdict::HarnessFailure));
     let all = reports.len();
     say(&format!("{all} seeds: {} pass, {violations} violations, {failures} harness failures", count(Verdict::Pass)));
-    arguments.ground.write(&reports)?;
+    arguments.common.write(&reports)?;
     // For the exit code, a violation takes precedence over a harness failure in another seed.
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT) } else { exit(violations == 0) })
 }
 
-async fn one(arguments: &Run, seed: u64) -> anyhow::Result<Story> {
-    let standing = arguments.ground.stand()?;
-    let story = Box::pin(process::run(arguments, seed, &standing)).await?;
+async fn one(arguments: &Run, seed: u64) -> anyhow::Result<SeedResult> {
+    let workspace = arguments.common.workspace()?;
+    let story = Box::pin(process::run(arguments, seed, &workspace)).await?;
     if let Some(directory) = arguments.directory(seed) {
-        report::write(&directory, seed, &report::Report::of(arguments, seed, &story), &story.course)?;
+        report::write(&directory, seed, &report::Report::of(arguments, seed, &story), &story.timeline)?;
         report::write_logs(&directory, &story.logs)?;
     }
     Ok(story)
 }
 
 /// The command that runs one seed again.
-pub(crate) fn again(arguments: &Run, seed: u64) -> String {
+pub(crate) fn repeat_command(arguments: &Run, seed: u64) -> String {
     let faults = arguments.only() + if arguments.layout == Layout::Nat { " --layout nat" } else { "" };
     let (profile, duration, programs) = (arguments.profile.name(), arguments.duration, arguments.programs);
     format!(

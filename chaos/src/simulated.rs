@@ -4,7 +4,7 @@ use crate::faults::Profile;
 use crate::run::Run;
 use crate::sim::KINDS;
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::ground::{EXIT_CANNOT, beside, exit, say};
+use plantao_chaos_common::ground::{EXIT_CANNOT, exit, find_program, say};
 use serde_json::Value;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ pub(crate) struct Settings {
 }
 
 /// The report of one `chaos-sim` process.
-pub(crate) struct Told {
+pub(crate) struct SeedReport {
     pub(crate) seed: u64,
     /// `pass`, `violation` or `harness-failure`.
     pub(crate) verdict: String,
@@ -55,7 +55,7 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
         let made: Vec<&str> = KINDS.iter().map(|kind| kind.name()).collect();
         bail!("the simulated world does not make {}; it makes {}", other.name(), made.join(", "));
     }
-    let program = beside(None, "chaos-sim", "building the whole workspace")?;
+    let program = find_program(None, "chaos-sim", "building the whole workspace")?;
     // Only the first run of a seed writes output files.
     let first = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
     let mut waiting: Vec<_> = first.map(|seed| (seed, arguments.directory(seed))).collect();
@@ -64,7 +64,8 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     waiting.extend(again.iter().cloned());
     waiting.reverse();
     let (all, mut seconds) = (waiting.len(), 0);
-    let (mut under_way, mut told): (JoinSet<anyhow::Result<Told>>, Vec<Told>) = (JoinSet::new(), Vec::new());
+    let (mut under_way, mut told): (JoinSet<anyhow::Result<SeedReport>>, Vec<SeedReport>) =
+        (JoinSet::new(), Vec::new());
     let mut harness_failures = 0;
     loop {
         while under_way.len() < usize::try_from(arguments.simulated.jobs)?
@@ -115,7 +116,7 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
         again.len(),
         seconds / 60
     ));
-    arguments.ground.write(&told.iter().map(|it| &it.report).collect::<Vec<_>>())?;
+    arguments.common.write(&told.iter().map(|it| &it.report).collect::<Vec<_>>())?;
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT) } else { exit(violations == 0) })
 }
 
@@ -143,7 +144,7 @@ fn time_max(arguments: &Run, seed: u64) -> Duration {
 }
 
 /// Returns the seeds whose repeated runs gave different traces.
-fn differing(told: &[Told]) -> Vec<u64> {
+fn differing(told: &[SeedReport]) -> Vec<u64> {
     let first = |seed: u64| told.iter().find(|it| it.seed == seed);
     let mut seeds: Vec<u64> = told
         .iter()
@@ -167,7 +168,7 @@ pub(crate) async fn one(
     words: Vec<impl AsRef<OsStr>>,
     seed: u64,
     time_max: Duration,
-) -> anyhow::Result<Told> {
+) -> anyhow::Result<SeedReport> {
     let directory = in_memory()?;
     let mut command = Command::new(&program);
     command.args(words).arg("--dir").arg(directory.path()).stdin(Stdio::null()).kill_on_drop(true);
@@ -177,10 +178,10 @@ pub(crate) async fn one(
     ensure!(!output.stdout.is_empty(), "seed {seed} ended with {}: {}", output.status, errors.trim());
     let report: Value = serde_json::from_slice(&output.stdout).with_context(|| format!("seed {seed} said no JSON"))?;
     let text = |key: &str| report[key].as_str().unwrap_or_default().to_owned();
-    Ok(Told { seed, verdict: text("verdict"), trace: text("trace"), report })
+    Ok(SeedReport { seed, verdict: text("verdict"), trace: text("trace"), report })
 }
 
-impl Told {
+impl SeedReport {
     /// Reads one counter of provisional work from the report.
     fn provisional(&self, name: &str) -> u64 {
         self.report["findings"]["provisional"][name].as_u64().unwrap_or(0)
@@ -266,8 +267,12 @@ mod tests {
 
     #[test]
     fn seed_with_differing_traces_is_reported_once() {
-        let told =
-            |seed, trace: &str| Told { seed, verdict: "pass".to_owned(), trace: trace.to_owned(), report: Value::Null };
+        let told = |seed, trace: &str| SeedReport {
+            seed,
+            verdict: "pass".to_owned(),
+            trace: trace.to_owned(),
+            report: Value::Null,
+        };
         assert_eq!(differing(&[told(1, "a"), told(2, "b"), told(1, "a")]), Vec::<u64>::new());
         assert_eq!(differing(&[told(1, "a"), told(2, "b"), told(2, "c"), told(1, "a"), told(2, "d")]), [2]);
     }

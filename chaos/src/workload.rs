@@ -13,13 +13,13 @@ mod requests;
 
 pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
 pub(crate) use clinic::{AGENDA_START_MS, Clinic, NEEDLE, day_of};
-pub(crate) use images::{ImageLedger, Kept, Look, Photographer, Sight, look as look_at};
+pub(crate) use images::{ImageLedger, ImageRead, OutboxFile, Photographer, ReadResult, look as look_at};
 pub(crate) use requests::{agenda_of, number, record_of, write};
 
-use crate::history::{Begun, Booking, Call, Life, Operation, Outcome, Recorder, Stage};
+use crate::history::{Booking, Call, Operation, Outcome, PendingCall, Recorder, Stage, WriteDeadline};
 use crate::model::refusal;
 use plantao_chaos_common::ground::nanos;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
@@ -50,7 +50,7 @@ pub(crate) trait World: Clone {
 
 /// The size and timing of the workload.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Shape {
+pub(crate) struct WorkloadShape {
     /// The number of clients.
     pub(crate) programs: u32,
     /// The minimum and maximum pause between two calls of a client.
@@ -65,7 +65,7 @@ pub(crate) struct Shape {
     pub(crate) epoch: Duration,
 }
 
-impl Shape {
+impl WorkloadShape {
     /// Up to eight clients make a few hundred calls per second on a healthy cluster, and about a hundred per object: enough to
     /// collide, and few enough for the linearizability search. More clients pause less and change objects sooner, to provoke
     /// races within a node.
@@ -91,10 +91,10 @@ impl Shape {
 
 /// An answered request that is sent again after its deadline, when the cluster must not apply it.
 #[derive(Debug)]
-struct Copy {
+struct LateRetry {
     operation: Operation,
     header: v1::RequestHeader,
-    life: Life,
+    life: WriteDeadline,
 }
 
 /// Returns a client that uses only one node and never retries.
@@ -111,10 +111,10 @@ pub(crate) struct Program<W> {
     world: W,
     cluster: Cluster,
     number: u32,
-    shape: Shape,
+    shape: WorkloadShape,
     clinic: Arc<Clinic>,
     recorder: Recorder,
-    chance: Chance,
+    rng: SeededRng,
     values: u64,
     /// The last seen version of each record in this epoch.
     records: BTreeMap<Id, u32>,
@@ -123,7 +123,7 @@ pub(crate) struct Program<W> {
     bookings: BTreeMap<Id, Booking>,
     day: u64,
     /// The requests to repeat after their deadlines, oldest first.
-    copies: VecDeque<Copy>,
+    copies: VecDeque<LateRetry>,
 }
 
 impl<W: World> Program<W> {
@@ -132,7 +132,7 @@ impl<W: World> Program<W> {
         world: &W,
         number: u32,
         seed: u64,
-        shape: &Shape,
+        shape: &WorkloadShape,
         clinic: &Arc<Clinic>,
         recorder: &Recorder,
     ) -> Self {
@@ -145,7 +145,7 @@ impl<W: World> Program<W> {
             shape: shape.clone(),
             clinic: Arc::clone(clinic),
             recorder: recorder.clone(),
-            chance: Chance::of(seed, u64::from(number)),
+            rng: SeededRng::of(seed, u64::from(number)),
             values: 0,
             records: BTreeMap::new(),
             epoch: 0,
@@ -160,7 +160,7 @@ impl<W: World> Program<W> {
         while !stop.load(Ordering::Relaxed) {
             self.turn();
             let now_ms = self.world.unix_ms();
-            let is_over = |copy: &mut Copy| now_ms > copy.life.not_after_ms + LATE_MS;
+            let is_over = |copy: &mut LateRetry| now_ms > copy.life.not_after_ms + LATE_MS;
             let goes_on = match self.copies.pop_front_if(is_over) {
                 Some(copy) => self.repeat(&copy).await,
                 None => {
@@ -172,7 +172,7 @@ impl<W: World> Program<W> {
                 return;
             }
             let [least, most] = self.shape.pause;
-            tokio::time::sleep(self.chance.between(least, most)).await;
+            tokio::time::sleep(self.rng.between(least, most)).await;
         }
     }
 
@@ -197,9 +197,9 @@ impl<W: World> Program<W> {
     }
 
     fn choose(&mut self) -> Operation {
-        match self.chance.below(100) {
-            0..25 => Operation::ReadRecord { record: self.hot().0, local: false },
-            25..31 => Operation::ReadRecord { record: self.hot().0, local: true },
+        match self.rng.below(100) {
+            0..25 => Operation::ReadRecord { record: self.pick_hot_record().0, local: false },
+            25..31 => Operation::ReadRecord { record: self.pick_hot_record().0, local: true },
             31..50 => self.amend(),
             50..58 => self.add(),
             58..76 => self.book(),
@@ -211,57 +211,57 @@ impl<W: World> Program<W> {
     }
 
     /// Picks one of the records that all clients contend for in this epoch. Returns its id, its patient and its unit.
-    fn hot(&mut self) -> (Id, Id, Id) {
-        let nth = self.chance.below(Clinic::HOT_RECORDS);
+    fn pick_hot_record(&mut self) -> (Id, Id, Id) {
+        let nth = self.rng.below(Clinic::HOT_RECORDS);
         self.clinic.hot_record(self.epoch, nth)
     }
 
     fn add(&mut self) -> Operation {
-        let (mut record, patient, unit) = self.hot();
-        if self.chance.percent(30) {
-            record = self.chance.id();
+        let (mut record, patient, unit) = self.pick_hot_record();
+        if self.rng.percent(30) {
+            record = self.rng.id();
         }
         Operation::AddRecord { record, patient, unit, value: self.value() }
     }
 
     fn amend(&mut self) -> Operation {
-        let (record, ..) = self.hot();
+        let (record, ..) = self.pick_hot_record();
         let seen = match self.records.get(&record).copied() {
             // Sometimes guess the next version, which another client may or may not have written.
-            Some(seen) if !self.chance.percent(10) => seen,
+            Some(seen) if !self.rng.percent(10) => seen,
             Some(seen) => seen.saturating_add(1),
-            None if self.chance.percent(20) => 1,
+            None if self.rng.percent(20) => 1,
             None => return self.add(),
         };
         Operation::AmendRecord { record, seen, value: self.value() }
     }
 
     fn book(&mut self) -> Operation {
-        let patient = self.clinic.patient(&mut self.chance);
-        let slot = self.clinic.slot(self.day, &mut self.chance);
-        Operation::Book { appointment: self.chance.id(), patient, slot }
+        let patient = self.clinic.patient(&mut self.rng);
+        let slot = self.clinic.slot(self.day, &mut self.rng);
+        Operation::Book { appointment: self.rng.id(), patient, slot }
     }
 
     fn known(&mut self) -> Option<Booking> {
-        let nth = self.chance.below(self.bookings.len() as u64);
+        let nth = self.rng.below(self.bookings.len() as u64);
         self.bookings.values().nth(usize::try_from(nth).ok()?).copied()
     }
 
     fn change_or_book(&mut self) -> Operation {
         let Some(Booking { id, version, .. }) = self.known() else { return self.book() };
         let all = [Stage::Arrived, Stage::Closed, Stage::Cancelled, Stage::Cancelled, Stage::Cancelled, Stage::NoShow];
-        let to = self.chance.one_of(&all).copied().unwrap_or(Stage::Cancelled);
+        let to = self.rng.one_of(&all).copied().unwrap_or(Stage::Cancelled);
         Operation::Change { appointment: id, seen: version, to }
     }
 
     fn move_or_book(&mut self) -> Operation {
         let Some(Booking { id, version, .. }) = self.known() else { return self.book() };
-        Operation::Move { appointment: id, seen: version, slot: self.clinic.slot(self.day, &mut self.chance) }
+        Operation::Move { appointment: id, seen: version, slot: self.clinic.slot(self.day, &mut self.rng) }
     }
 
     fn list(&mut self, local: bool) -> Operation {
         let (from_ms, to_ms) = Clinic::day(self.day);
-        Operation::ListAgenda { unit: self.clinic.unit(&mut self.chance), from_ms, to_ms, local }
+        Operation::ListAgenda { unit: self.clinic.unit(&mut self.rng), from_ms, to_ms, local }
     }
 
     /// Makes a call and learns from its response. Returns `false` if the history is full.
@@ -286,8 +286,8 @@ impl<W: World> Program<W> {
         // repeat.
         let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
         self.end(begun, &operation, outcome);
-        let copy = Copy { operation, header, life };
-        match self.chance.below(100) {
+        let copy = LateRetry { operation, header, life };
+        match self.rng.below(100) {
             0..4 if is_kept && !is_expired => return self.repeat(&copy).await,
             4..8 if is_kept => self.copies.push_back(copy),
             _ => {}
@@ -296,24 +296,27 @@ impl<W: World> Program<W> {
     }
 
     /// Repeats an answered request unchanged. The client learns nothing from the response, which may concern an earlier day.
-    async fn repeat(&mut self, Copy { operation, header, life }: &Copy) -> bool {
+    async fn repeat(&mut self, LateRetry { operation, header, life }: &LateRetry) -> bool {
         let Some(begun) = self.begin(operation, Some((header, *life)), true) else { return false };
         let outcome = self.write(operation, header, *life).await;
         self.recorder.end(begun, outcome, self.world.now_ns());
         true
     }
 
-    fn header(&mut self) -> (v1::RequestHeader, Life) {
+    fn header(&mut self) -> (v1::RequestHeader, WriteDeadline) {
         let [least, most] = self.shape.short_life;
-        let life = if self.chance.percent(15) { self.chance.between(least, most) } else { self.shape.write_life };
+        let life = if self.rng.percent(15) { self.rng.between(least, most) } else { self.shape.write_life };
         let for_ms = i64::try_from(life.as_millis()).unwrap_or(0);
         let not_after_ms = self.world.unix_ms().saturating_add(for_ms);
-        (v1::RequestHeader { request_id: self.chance.id().to_wire(), not_after_ms }, Life { not_after_ms, for_ms })
+        (
+            v1::RequestHeader { request_id: self.rng.id().to_wire(), not_after_ms },
+            WriteDeadline { not_after_ms, for_ms },
+        )
     }
 
     /// Sends a write. Like a client that times out or restarts, it may drop the call and retry once with the same request id.
-    async fn write(&mut self, operation: &Operation, header: &v1::RequestHeader, life: Life) -> Outcome {
-        let patience = self.chance.between(Duration::from_millis(200), Duration::from_secs(3));
+    async fn write(&mut self, operation: &Operation, header: &v1::RequestHeader, life: WriteDeadline) -> Outcome {
+        let patience = self.rng.between(Duration::from_millis(200), Duration::from_secs(3));
         let first = requests::write(&self.cluster, operation, header);
         if u128::try_from(life.for_ms).is_ok_and(|for_ms| for_ms < self.shape.write_life.as_millis()) {
             return Box::pin(first).await;
@@ -328,7 +331,12 @@ impl<W: World> Program<W> {
         }
     }
 
-    fn begin(&self, operation: &Operation, sent: Option<(&v1::RequestHeader, Life)>, again: bool) -> Option<Begun> {
+    fn begin(
+        &self,
+        operation: &Operation,
+        sent: Option<(&v1::RequestHeader, WriteDeadline)>,
+        again: bool,
+    ) -> Option<PendingCall> {
         self.recorder.begin(Call {
             client: self.number,
             request: sent.and_then(|(header, _)| Id::from_wire(&header.request_id).ok()),
@@ -343,7 +351,7 @@ impl<W: World> Program<W> {
         })
     }
 
-    fn end(&mut self, begun: Begun, operation: &Operation, outcome: Outcome) {
+    fn end(&mut self, begun: PendingCall, operation: &Operation, outcome: Outcome) {
         self.learn(operation, &outcome);
         self.recorder.end(begun, outcome, self.world.now_ns());
     }

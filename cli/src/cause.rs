@@ -10,7 +10,7 @@ use crate::failure::{Failure, chain};
 use crate::long_line::far_nodes;
 use crate::names::Subject;
 use crate::session::Session;
-use crate::told::Told;
+use crate::told::FailureMessage;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::retry::RetryPolicy;
@@ -88,7 +88,7 @@ pub(crate) async fn run(
             matches!(failure, Failure::Connect { .. }) || (needs == Needs::PublicPort && !session.global.stale)
         };
         if let Some(failure) = cause(knock(needs, session).await).filter(is_wanted) {
-            let Told { what, now, .. } = Told::of(&failure, session.out.lang, &Subject::default());
+            let FailureMessage { what, now, .. } = FailureMessage::of(&failure, session.out.lang, &Subject::default());
             session.out.remark(&say!(session.out.lang, "cli-still-trying", code = failure.code(), what, advice = now));
         }
     };

@@ -59,7 +59,7 @@ impl Header {
 
 /// The kind of object whose name the operator must type to confirm an irreversible change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Named {
+pub(crate) enum ConfirmationSubject {
     Node,
     Network,
 }
@@ -289,22 +289,32 @@ impl Session {
     }
 
     /// Confirms an irreversible change. The object's name must be given with `--confirm`, or typed at a terminal.
-    pub(crate) fn confirm_name(&self, given: Option<&str>, of: Named, name: &str, label: &str) -> Result<(), Failure> {
+    pub(crate) fn confirm_name(
+        &self,
+        given: Option<&str>,
+        of: ConfirmationSubject,
+        name: &str,
+        label: &str,
+    ) -> Result<(), Failure> {
         let typed = match given {
             Some(given) => given.to_owned(),
             None if !self.may_ask() => {
                 return Err(Failure::NeedsConfirmation { flag: format!("--confirm {}", shell_word(name)) });
             }
             None => {
-                let question =
-                    text!("cli-type-name", of = if of == Named::Node { "node" } else { "cluster" }, name, label);
+                let question = text!(
+                    "cli-type-name",
+                    of = if of == ConfirmationSubject::Node { "node" } else { "cluster" },
+                    name,
+                    label
+                );
                 input::line(&self.out.lang.say(&question))?
             }
         };
         match of {
             _ if typed == name => Ok(()),
-            Named::Node => Err(Failure::OtherName { expected: name.to_owned(), actual: typed }),
-            Named::Network => Err(Failure::OtherNetwork { expected: name.to_owned(), actual: typed }),
+            ConfirmationSubject::Node => Err(Failure::OtherName { expected: name.to_owned(), actual: typed }),
+            ConfirmationSubject::Network => Err(Failure::OtherNetwork { expected: name.to_owned(), actual: typed }),
         }
     }
 }

@@ -12,7 +12,7 @@ use plantao_text::{Lang, codes, say};
 
 /// The three parts of a failure's message.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Told {
+pub(crate) struct FailureMessage {
     /// What happened.
     pub(crate) what: String,
     /// The cause, if it is known.
@@ -21,7 +21,7 @@ pub(crate) struct Told {
     pub(crate) now: String,
 }
 
-impl Told {
+impl FailureMessage {
     /// Builds the message from the failure's code and details.
     pub(crate) fn of(failure: &Failure, lang: Lang, subject: &Subject) -> Self {
         let (mut what, mut now) = match codes::find(failure.code()) {

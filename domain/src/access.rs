@@ -125,7 +125,7 @@ mod tests {
 
     /// To accept a change: `cargo test -p plantao-domain access` prints the table that is there now.
     #[test]
-    fn the_table_is_the_golden_one() {
+    fn access_table_matches_the_golden_file() {
         let golden = include_str!("../tests/access.golden");
         assert_eq!(print(), golden, "the table now:\n{}", print());
     }

@@ -7,7 +7,7 @@
 //! 4 lifetime   not_after more than ten minutes (+1) ahead         audited, not kept
 //! 5 repeat     same id and tag: the answer that was given         neither
 //!              same id, another tag                               audited; the kept answer stays
-//! 6 access     role × area × deed × unit                          audited, kept
+//! 6 access     role × area × action × unit                          audited, kept
 //! 7 level, bounds, rule                                           audited, kept
 //! ```
 //! A stored ("kept") outcome is deleted once no retry of its request can be applied any more.
@@ -25,7 +25,7 @@ use crate::members;
 use crate::outcome::{Field, Outcome, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Object};
@@ -52,49 +52,49 @@ pub struct Applied {
 /// # Errors
 /// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
 pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
-    let exists = view.get(&members::rows::cluster_key())?.is_some();
-    if !exists && !matches!(envelope.command, Command::CreateCluster { .. }) {
-        return Ok(Applied::nothing(Outcome::Rejected(Rejection::WrongClusterState)));
+    let has_cluster = view.get(&members::rows::cluster_key())?.is_some();
+    if !has_cluster && !matches!(envelope.command, Command::CreateCluster { .. }) {
+        return Ok(Applied::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
     }
     let head = trail_head(view)?;
     let at = head.last_time.map_or(envelope.proposed_at, |last| last.max(envelope.proposed_at));
     let mut trail = Trail::new(head, log_id.index);
     let mut changes = Changes::new();
 
-    let answer = match admit(view, at, envelope)? {
-        Admission::Repeated(stored) => return Ok(repeat(envelope, stored)),
+    let final_outcome = match admit(view, at, envelope)? {
+        Admission::Repeated(stored) => return Ok(answer_retry(envelope, stored)),
         Admission::Refused(rejection) => {
             let right = envelope.command.right(view)?;
-            trail.add(&mut changes, entry(&right, envelope, at, Err(&rejection)));
+            trail.add(&mut changes, audit_entry(&right, envelope, at, Err(&rejection)));
             Outcome::Rejected(rejection)
         }
         Admission::New => {
             let outcome = match &envelope.command {
                 Command::Batch(batch) => batch::decide(view, at, (envelope, batch), &mut trail, &mut changes)?,
-                _ => rule(view, at, envelope, &mut trail, &mut changes)?,
+                _ => decide_and_audit(view, at, envelope, &mut trail, &mut changes)?,
             };
-            store(&mut changes, envelope, &outcome);
+            store_outcome(&mut changes, envelope, &outcome);
             outcome
         }
     };
-    if !exists && matches!(answer, Outcome::Rejected(_)) {
-        return Ok(Applied::nothing(answer));
+    if !has_cluster && matches!(final_outcome, Outcome::Rejected(_)) {
+        return Ok(Applied::without_changes(final_outcome));
     }
     let requests = if let Command::Batch(batch) = &envelope.command { batch.requests() } else { 0 };
     if log_id.index.is_multiple_of(PURGE_EVERY) || requests > 0 {
         // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
         let mut rows = Overlay::new(view);
         rows.write(changes);
-        rows.write(purge(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
+        rows.write(purge_outcomes(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
         changes = rows.into_changes();
     }
     trail.head().last_time = Some(at);
     let audit = trail.finish(view, &mut changes)?;
-    Ok(Applied { outcome: answer, changes, audit })
+    Ok(Applied { outcome: final_outcome, changes, audit })
 }
 
 impl Applied {
-    fn nothing(outcome: Outcome) -> Self {
+    fn without_changes(outcome: Outcome) -> Self {
         Self { outcome, changes: Changes::new(), audit: Vec::new() }
     }
 }
@@ -129,17 +129,17 @@ fn admit(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Result<Admiss
 
 /// Returns the stored outcome to a retry. A retry with a later `not_after` extends the outcome's life. Otherwise that retry, sent
 /// again after the original expiry, would be applied a second time.
-fn repeat(envelope: &Envelope, stored: StoredOutcome) -> Applied {
+fn answer_retry(envelope: &Envelope, stored: StoredOutcome) -> Applied {
     let outcome = stored.outcome.clone();
     let mut changes = Changes::new();
     if envelope.not_after > stored.not_after {
         delete(&mut changes, answers::outcome_expiry_key(stored.not_after, envelope.request_id));
-        store(&mut changes, envelope, &outcome);
+        store_outcome(&mut changes, envelope, &outcome);
     }
     Applied { outcome, changes, audit: Vec::new() }
 }
 
-fn store(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
+fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
     if planted(Bug::OutcomeNotKept) {
         return;
     }
@@ -151,8 +151,9 @@ fn store(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
 
 /// Deletes the outcomes of requests that have expired. The audit trail's head stores how far the purge got, because a search from
 /// the start would have to skip everything deleted so far.
-fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> Result<Changes, ViewFault> {
-    let (head, mut changes) = (trail.head(), Changes::new());
+fn purge_outcomes(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> Result<Changes, ViewFault> {
+    let head = trail.head();
+    let mut changes = Changes::new();
     let (at, beyond) = match planted(Bug::OutcomePurgedEarly) {
         // The planted bug purges too early, and always searches from the start so that it also finds outcomes behind the cursor.
         true => (ClusterTime::saturating_from_millis(at.millis().saturating_add(Envelope::LIFETIME_MS)), None),
@@ -168,7 +169,7 @@ fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> R
 }
 
 /// Runs steps 6 and 7 (access, format level, limits and the command's rule), and adds the audit entries.
-fn rule(
+fn decide_and_audit(
     view: &dyn View,
     at: ClusterTime,
     envelope: &Envelope,
@@ -176,37 +177,37 @@ fn rule(
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
     let mut right = envelope.command.right(view)?;
-    let ruling = ruling(view, at, envelope, &right)?;
-    match ruling {
-        Err(Stop::Fault(fault)) => Err(fault),
-        Err(Stop::Rejected(rejection)) => {
-            trail.add(changes, entry(&right, envelope, at, Err(&rejection)));
+    let result = check_and_decide(view, at, envelope, &right)?;
+    match result {
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(rejection)) => {
+            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
-        Ok(Done { refusal: Some(rejection), changes: written, .. }) => {
+        Ok(Effects { refusal: Some(rejection), changes: written, .. }) => {
             merge(changes, written);
-            trail.add(changes, entry(&right, envelope, at, Err(&rejection)));
+            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
-        Ok(Done { version, changed, node, about, reads, changes: written, refusal: None }) => {
+        Ok(Effects { version, changed, node, about, reads, changes: written, refusal: None }) => {
             merge(changes, written);
             if let Some(node) = node {
                 right.object = Object::Node(node);
             }
-            let done = entry(&right, envelope, at, Ok(version));
+            let accepted = audit_entry(&right, envelope, at, Ok(version));
             match reads {
                 Some(reads) => reads.into_iter().for_each(|entry| trail.add(changes, entry)),
                 None if about.is_empty() => {
-                    trail.add(changes, done.clone());
+                    trail.add(changes, accepted.clone());
                     // When a booking moves between units, the screens of both units must be notified.
-                    if let Some(also) = right.also.filter(|also| Some(*also) != right.unit) {
-                        trail.add(changes, AuditEntry { unit: Some(also), ..done });
+                    if right.second_unit.is_some() && right.second_unit != right.unit {
+                        trail.add(changes, AuditEntry { unit: right.second_unit, ..accepted });
                     }
                 }
                 None => {
-                    for About { object, patient, unit, version } in about {
-                        let version = version.unwrap_or(done.version);
-                        trail.add(changes, AuditEntry { object, patient, unit, version, ..done.clone() });
+                    for AffectedObject { object, patient, unit, version } in about {
+                        let version = version.unwrap_or(accepted.version);
+                        trail.add(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
                     }
                 }
             }
@@ -215,22 +216,27 @@ fn rule(
     }
 }
 
-fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) -> Result<Ruling, ViewFault> {
+fn check_and_decide(
+    view: &dyn View,
+    at: ClusterTime,
+    envelope: &Envelope,
+    right: &Right,
+) -> Result<RuleResult, ViewFault> {
     let Envelope { actor, via, ref command, .. } = *envelope;
-    Ok(if !has(view, &actor, right)? {
+    Ok(if !has_right(view, &actor, right)? {
         Err(Rejection::Denied.into())
     } else if let Err(rejection) = level::admits(view, command)? {
         Err(rejection.into())
     } else if let Err(rejection) = command.check_limits() {
         Err(rejection.into())
     } else {
-        let case = Case { view, at, actor, via, made_at: made_at(envelope, at), import: None };
-        let mut ruling = command.decide(&case);
-        if let Ok(done @ Done { refusal: None, .. }) = &mut ruling {
-            crate::privacy::interrupt(&case, right, done)?;
-            crate::lapse::end_open_steps(&case, right, done)?;
+        let context = RuleContext { view, at, actor, via, made_at: made_at(envelope, at), import: None };
+        let mut result = command.decide(&context);
+        if let Ok(effects @ Effects { refusal: None, .. }) = &mut result {
+            crate::privacy::interrupt(&context, right, effects)?;
+            crate::lapse::end_open_steps(&context, right, effects)?;
         }
-        ruling
+        result
     })
 }
 
@@ -242,7 +248,7 @@ fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn early_answer(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
+pub fn outcome_before_rule(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
     Ok(match admit(view, envelope.proposed_at, envelope)? {
         Admission::New => None,
         Admission::Repeated(stored) => Some(stored.outcome),
@@ -254,12 +260,12 @@ pub fn early_answer(view: &dyn View, envelope: &Envelope) -> Result<Option<Outco
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn foresee(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
-    match ruling(view, envelope.proposed_at, envelope, &envelope.command.right(view)?)? {
-        Err(Stop::Fault(fault)) => Err(fault),
-        Err(Stop::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
-        Ok(Done { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
-        Ok(Done { version, changed, node, changes, .. }) => {
+pub fn predict(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
+    match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.right(view)?)? {
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
+        Ok(Effects { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
+        Ok(Effects { version, changed, node, changes, .. }) => {
             Ok((Outcome::Confirmed { version, changed, node }, changes))
         }
     }
@@ -269,10 +275,10 @@ pub fn foresee(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn stays_in(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
+pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
     let right = command.right(view)?;
     let is_shared = right.is_for_any_unit || right.action == Action::Emergency;
-    Ok(is_shared || [right.unit, right.also].into_iter().flatten().all(|touched| touched == unit))
+    Ok(is_shared || [right.unit, right.second_unit].into_iter().flatten().all(|touched| touched == unit))
 }
 
 /// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
@@ -280,22 +286,24 @@ pub fn stays_in(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool
 /// # Errors
 /// The rows cannot be read.
 pub fn is_allowed(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
-    has(view, &envelope.actor, &envelope.command.right(view)?)
+    has_right(view, &envelope.actor, &envelope.command.right(view)?)
 }
 
 /// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
 /// right learns from the rule that the object does not exist.
-fn has(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
+fn has_right(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
     let allowed = |unit: Option<UnitId>| decide(actor, right.module, right.action, unit) == Decision::Allowed;
-    let is_revocation = (right.module, right.action) == (crate::trail::Module::Consents, Action::Revoke);
     // A patient may walk into any unit, so for an `is_for_any_unit` right, the actor's own unit is enough.
-    Ok(allowed(right.unit.filter(|_| !right.is_for_any_unit).or(actor.unit))
-        && (right.also.is_none() || allowed(right.also))
-        || is_revocation && crate::consents::takes_revocations(view, actor)?)
+    let unit = if right.is_for_any_unit { actor.unit } else { right.unit.or(actor.unit) };
+    if allowed(unit) && (right.second_unit.is_none() || allowed(right.second_unit)) {
+        return Ok(true);
+    }
+    let is_revocation = right.module == crate::trail::Module::Consents && right.action == Action::Revoke;
+    Ok(is_revocation && crate::consents::takes_revocations(view, actor)?)
 }
 
 /// Builds the audit entry of a command. `Trail::add` fills in its position in the chain.
-fn entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
+fn audit_entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
     AuditEntry {
         sequence: 0,
         index: 0,

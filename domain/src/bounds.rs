@@ -18,7 +18,7 @@ const KIND_BYTES_MAX: usize = 64;
 /// The placeholder for an absent search token. It is never looked up, and never checked for uniqueness.
 pub const NO_TOKEN: Tag = Tag([0; 32]);
 
-pub(crate) fn hold(condition: bool, field: Field) -> Result<(), Rejection> {
+pub(crate) fn require(condition: bool, field: Field) -> Result<(), Rejection> {
     if condition { Ok(()) } else { Err(Rejection::Invalid { field }) }
 }
 
@@ -34,22 +34,22 @@ pub(crate) fn is_kind(text: &str) -> bool {
 }
 
 /// Rejects encrypted content that is too long.
-pub(crate) fn contents(contents: &[&Sealed]) -> Result<(), Rejection> {
-    hold(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
+pub(crate) fn check_contents(contents: &[&Sealed]) -> Result<(), Rejection> {
+    require(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
 }
 
 /// Rejects the command if any of its ids is nil.
-pub(crate) fn ids(nil: &[bool]) -> Result<(), Rejection> {
-    hold(!nil.contains(&true), Field::Id)
+pub(crate) fn check_ids(nil: &[bool]) -> Result<(), Rejection> {
+    require(!nil.contains(&true), Field::Id)
 }
 
-pub(crate) fn times(times: &[ClusterTime]) -> Result<(), Rejection> {
+pub(crate) fn check_times(times: &[ClusterTime]) -> Result<(), Rejection> {
     if times.iter().all(|time| time.is_valid()) { Ok(()) } else { Err(Rejection::TimeOutOfRange) }
 }
 
 /// Checks an operator's free-text reason. Control characters are rejected, because screens show the text as it is.
 pub(crate) fn reason(text: &str) -> Result<(), Rejection> {
-    hold(text.len() <= REASON_BYTES_MAX && !text.chars().any(char::is_control), Field::Reason)
+    require(text.len() <= REASON_BYTES_MAX && !text.chars().any(char::is_control), Field::Reason)
 }
 
 /// Like [`reason`], but also rejects a blank text.
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_kinds_have_alphabets_and_lengths() {
+    fn names_and_kinds_are_limited_in_characters_and_length() {
         let long = "a".repeat(33);
         for bad in ["", "Centro", "são", "a b", "a_b", "a\0", "a\u{202e}", long.as_str()] {
             assert!(!is_name(bad), "{bad:?}");

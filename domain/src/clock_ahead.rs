@@ -3,7 +3,7 @@
 use crate::level::LEVEL_6;
 use crate::outcome::Rejection;
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::time_of_day::{TimeOfDayRow, row_key, time_of_day};
 use crate::trail::{Action, Module, Object};
@@ -38,14 +38,15 @@ impl Rule for NoteTimeOfDay {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (day, mut changes) = (self.0.min(case.at), Changes::new());
-        if !self.is_plausible(case.view)? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let day = self.0.min(context.at);
+        let mut changes = Changes::new();
+        if !self.is_plausible(context.view)? {
             return Err(Rejection::TimeOutOfRange.into());
         }
-        put(&mut changes, row_key(), &TimeOfDayRow { network: case.at, day });
+        put(&mut changes, row_key(), &TimeOfDayRow { network: context.at, day });
         // A lockout or session that began while the clocks were ahead would otherwise last until the real date catches up.
-        for mut person in people::rows::people(case.view)? {
+        for mut person in people::rows::people(context.view)? {
             let access = person.access.clone().begun_by(day);
             if access != person.access {
                 person.access = access;
@@ -54,13 +55,13 @@ impl Rule for NoteTimeOfDay {
         }
         // A join token expires by cluster time, which stands still. So its expiry moves back by the real time since the last
         // report.
-        let passed_ms = day.millis().saturating_sub(time_of_day(case.view, case.at)?.millis());
+        let passed_ms = day.millis().saturating_sub(time_of_day(context.view, context.at)?.millis());
         if passed_ms > 0 {
-            for mut row in members::rows::join_tokens(case.view, members::TOKENS_MAX)? {
+            for mut row in members::rows::join_tokens(context.view, members::TOKENS_MAX)? {
                 row.not_after = ClusterTime::saturating_from_millis(row.not_after.millis().saturating_sub(passed_ms));
                 put(&mut changes, members::rows::join_token_key(&row.token), &row);
             }
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }

@@ -11,7 +11,7 @@ mod envelope;
 mod imported;
 mod provisional;
 
-use crate::agenda::{Overlap, Returned, Slot};
+use crate::agenda::{BookingToRestore, Overlap, Slot};
 use crate::audit::ReadNote;
 use crate::consents::rows::Purpose;
 use crate::id::*;
@@ -33,7 +33,7 @@ use minicbor::{Decode, Encode};
 pub use self::batch::{Batch, Grouping, Part};
 pub use self::description::Description;
 pub use self::envelope::Envelope;
-pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, Through};
+pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, ViaProgram};
 
 /// Everything that changes the replicated state.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -564,7 +564,7 @@ pub enum Command {
         at: ClusterTime,
         /// 1 to [`RESTORE_BOOKINGS_MAX`](crate::agenda::RESTORE_BOOKINGS_MAX), each booking once.
         #[n(4)]
-        items: Vec<Returned>,
+        items: Vec<BookingToRestore>,
     },
     /// Records that a backup copy on a disk or in a bucket was updated or taken out of use.
     #[n(41)]
@@ -670,7 +670,7 @@ pub enum Command {
         import: ImportId,
         /// The command's role in the import.
         #[n(1)]
-        deed: imports::Deed,
+        deed: imports::ImportAction,
         /// Must not wrap a further command.
         #[n(2)]
         #[cbor(decode_with = "provisional::decode_carried")]

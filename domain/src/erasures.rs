@@ -103,7 +103,7 @@ pub enum Basis {
 
 /// One registration in an erasure.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Chosen {
+pub struct ErasureTarget {
     #[n(0)]
     pub patient: PatientId,
     /// Whether the person has a chart.
@@ -168,7 +168,7 @@ pub struct ErasureRow {
     pub basis: Basis,
     /// Every registration of the people to erase.
     #[n(2)]
-    pub patients: Vec<Chosen>,
+    pub patients: Vec<ErasureTarget>,
     #[n(3)]
     pub opened_at: ClusterTime,
     /// The data protection officer who requested the erasure. `None` for a doubted erasure that no officer has taken up.
@@ -196,7 +196,7 @@ impl ErasureRow {
     pub(crate) fn new(
         view: &dyn View,
         basis: Basis,
-        patients: Vec<Chosen>,
+        patients: Vec<ErasureTarget>,
         at: ClusterTime,
     ) -> Result<Self, ViewFault> {
         Ok(Self {
@@ -225,7 +225,7 @@ impl ErasureRow {
         }
         edit.put(privacy_head_key(), &head);
         edit.put(erasure_key(self.number), self);
-        for Chosen { patient, .. } in &self.patients {
+        for ErasureTarget { patient, .. } in &self.patients {
             if self.is_undecided() {
                 edit.put(erasure_of_patient_key(*patient), &self.number);
             } else if undecided_erasure_of(edit, *patient)? == Some(self.number) {
@@ -238,7 +238,7 @@ impl ErasureRow {
 
 /// A unit's report that it had no provisional writes left.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Drained {
+pub struct OutboxDrained {
     /// The wait clock's minute that the unit had applied before it checked.
     #[n(0)]
     pub minute: u64,
@@ -249,7 +249,7 @@ pub struct Drained {
 
 /// A server or backup that holds a copy of the patients' keys.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum Holder {
+pub enum KeyHolder {
     /// A node's server.
     #[n(0)]
     Node(#[n(0)] NodeId),
@@ -321,7 +321,7 @@ pub(crate) fn drained_key(node: NodeId) -> Vec<u8> {
 }
 
 /// Returns a unit's last report that it had no provisional writes left.
-pub fn drained(view: &dyn View, node: NodeId) -> Result<Option<Drained>, ViewFault> {
+pub fn drained(view: &dyn View, node: NodeId) -> Result<Option<OutboxDrained>, ViewFault> {
     read(view, &drained_key(node))
 }
 
@@ -339,26 +339,26 @@ pub fn erased_keys(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFau
     Ok(list)
 }
 
-pub(crate) fn destroyed_key(holder: Holder) -> Vec<u8> {
+pub(crate) fn destroyed_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        Holder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
-        Holder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
+        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
+        KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
     }
 }
 
-pub(crate) fn stolen_key(holder: Holder) -> Vec<u8> {
+pub(crate) fn stolen_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        Holder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.0).to_be_bytes()]),
-        Holder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
+        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.0).to_be_bytes()]),
+        KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
     }
 }
 
 /// Returns when an operator declared a node's server or a backup copy stolen or lost.
-pub fn stolen_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn stolen_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
     read(view, &stolen_key(holder))
 }
 
 /// Returns when an operator declared a node's disks or a backup copy destroyed.
-pub fn destroyed_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn destroyed_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
     read(view, &destroyed_key(holder))
 }

@@ -7,7 +7,7 @@
 //! A token is a keyed digest of an identifier. Only an erasure deletes index rows, so an undo never has to restore any. The index
 //! may therefore be stale, and a reader must decrypt each object that it finds and compare the identifier.
 
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::PatientId;
 use crate::level::{LEVEL_7, LEVEL_FIRST};
 use crate::outcome::{Field, Rejection};
@@ -31,7 +31,7 @@ pub(crate) fn add(
     object: &[u8; 16],
     tokens: &Tokens,
 ) -> Result<(), Rejection> {
-    hold(tokens.as_ref().map_or(0, Vec::len) <= TOKENS_MAX, Field::Tokens)?;
+    require(tokens.as_ref().map_or(0, Vec::len) <= TOKENS_MAX, Field::Tokens)?;
     for Tag(token) in tokens.iter().flatten() {
         mark(changes, key(prefix::IDENTIFIER, &[token, object]));
         mark(changes, key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes(), token, object]));

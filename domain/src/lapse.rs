@@ -12,7 +12,7 @@ use crate::id::ActorId;
 use crate::level::{LEVEL_6, LEVEL_8, level};
 use crate::people::rows::PersonRow;
 use crate::row::{Edit, Prefix, decode, prefix, read};
-use crate::rule::{Case, Done, Right};
+use crate::rule::{Effects, Right, RuleContext};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -21,10 +21,10 @@ use minicbor::Decode;
 use std::collections::BTreeSet;
 
 /// Cancels an actor's pending actions of one kind.
-type Ending = fn(&Case<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
+type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
 
 /// Lists every kind of action that takes effect later, or gives its author a secret to use later.
-const OPEN_STEPS: [Ending; 11] = [
+const OPEN_STEPS: [CancelPending; 11] = [
     people::end_invitations_by,
     people::end_proposals_by,
     people::programs::end_proposals_by,
@@ -38,16 +38,16 @@ const OPEN_STEPS: [Ending; 11] = [
     members::cluster::end_join_tokens_by,
 ];
 
-pub(crate) fn end_open_steps(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
-    let people = changed_rows::<PersonRow>(case.view, &done.changes, prefix::PERSON)?;
-    let certificates = changed_rows::<CertificateRow>(case.view, &done.changes, prefix::CERTIFICATE)?;
+pub(crate) fn end_open_steps(context: &RuleContext<'_>, right: &Right, effects: &mut Effects) -> Result<(), ViewFault> {
+    let people = changed_rows::<PersonRow>(context.view, &effects.changes, prefix::PERSON)?;
+    let certificates = changed_rows::<CertificateRow>(context.view, &effects.changes, prefix::CERTIFICATE)?;
     if people.is_empty() && certificates.is_empty() && right.module != Module::People {
         return Ok(());
     }
-    let mut edit = Edit::new(case.view);
-    edit.write(std::mem::take(&mut done.changes));
-    if level(case.view)? < LEVEL_8 {
-        end_below_level_8(case, (right, done.changed), &people, &mut edit)?;
+    let mut edit = Edit::new(context.view);
+    edit.write(std::mem::take(&mut effects.changes));
+    if level(context.view)? < LEVEL_8 {
+        end_below_level_8(context, (right, effects.changed), &people, &mut edit)?;
     } else {
         let mut authors = BTreeSet::new();
         for (before, after) in &people {
@@ -63,10 +63,10 @@ pub(crate) fn end_open_steps(case: &Case<'_>, right: &Right, done: &mut Done) ->
             authors.extend((is_revoked(after) && !before.as_ref().is_some_and(is_revoked)).then(|| after.actor()));
         }
         for author in authors {
-            OPEN_STEPS.iter().try_for_each(|end| end(case, &mut edit, author))?;
+            OPEN_STEPS.iter().try_for_each(|end| end(context, &mut edit, author))?;
         }
     }
-    done.changes = edit.into_changes();
+    effects.changes = edit.into_changes();
     Ok(())
 }
 
@@ -84,22 +84,22 @@ fn is_manager_of(row: &PersonRow, former: &PersonRow) -> bool {
 
 /// Keeps the behaviour of format levels below 8, which cancel only three kinds of actions, so that old logs replay identically.
 fn end_below_level_8(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     (right, is_changed): (&Right, bool),
     people: &[(Option<PersonRow>, PersonRow)],
     edit: &mut Edit<'_>,
 ) -> Result<(), ViewFault> {
     for (before, after) in people {
         if before.as_ref().is_some_and(|before| before.ended_at.is_none()) && after.ended_at.is_some() {
-            people::end_proposals_by(case, edit, after.id)?;
+            people::end_proposals_by(context, edit, after.id)?;
         }
     }
     let (Module::People, Object::Person(person)) = (right.module, right.object) else { return Ok(()) };
-    if matches!(right.action, Action::Reset | Action::Revoke) && is_changed && case.actor.role != Role::Node {
-        privacy::end_erasures_by(case, edit, person)?;
+    if matches!(right.action, Action::Reset | Action::Revoke) && is_changed && context.actor.role != Role::Node {
+        privacy::end_erasures_by(context, edit, person)?;
     }
-    if matches!(right.action, Action::Create | Action::Reset | Action::Revoke) && level(case.view)? >= LEVEL_6 {
-        privacy::end_liftings_by(case, edit, person)?;
+    if matches!(right.action, Action::Create | Action::Reset | Action::Revoke) && level(context.view)? >= LEVEL_6 {
+        privacy::end_liftings_by(context, edit, person)?;
     }
     Ok(())
 }

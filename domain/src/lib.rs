@@ -74,7 +74,7 @@ pub mod upgrade;
 pub mod view;
 pub mod waits;
 
-pub use apply::{Applied, apply, early_answer, foresee, is_allowed, stays_in};
+pub use apply::{Applied, apply, is_allowed, outcome_before_rule, predict, stays_in_unit};
 pub use audit::chain::chain_at;
 pub use command::{Actor, Command, Envelope, Role, Sealed};
 pub use id::*;

@@ -3,7 +3,7 @@
 mod codes;
 mod subjects;
 
-pub use subjects::{Field, What};
+pub use subjects::{Field, ObjectKind};
 
 use crate::id::*;
 use crate::terms::{AppointmentState, Tag};
@@ -105,14 +105,14 @@ pub enum Rejection {
     #[error("{}", text!("code-UNKNOWN_OBJECT.unknown", what))]
     Unknown {
         #[n(0)]
-        what: What,
+        what: ObjectKind,
     },
     /// The id is already taken by an object with different content.
     #[n(5)]
     #[error("{}", text!("code-ALREADY_EXISTS.detail", what))]
     Exists {
         #[n(0)]
-        what: What,
+        what: ObjectKind,
     },
     /// The object changed since the caller saw it.
     #[n(6)]
@@ -356,7 +356,7 @@ pub enum Rejection {
     Retired {
         /// Whether a unit, a professional or a room is retired.
         #[n(0)]
-        what: What,
+        what: ObjectKind,
     },
     /// Retiring the unit, professional or room would leave bookings that nobody attends to.
     #[n(91)]

@@ -9,7 +9,7 @@ use crate::id::NodeId;
 use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::{Edit, key, prefix, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -31,7 +31,7 @@ pub struct PurgeRow {
 
 /// The last purge of one node.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Purged {
+pub struct LastPurge {
     /// The value of [`PurgeRow::wanted`] that the node had applied before the purge began.
     #[n(0)]
     pub number: u64,
@@ -54,7 +54,7 @@ fn purged_key(node: NodeId) -> Vec<u8> {
 }
 
 /// Returns a node's last purge, which is all zero if the node has never purged.
-pub fn purged(view: &dyn View, node: NodeId) -> Result<Purged, ViewFault> {
+pub fn purged(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault> {
     Ok(read(view, &purged_key(node))?.unwrap_or_default())
 }
 
@@ -91,13 +91,16 @@ impl Rule for NotePurged {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if self.0 > wanted(case.view)?.wanted {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if self.0 > wanted(context.view)?.wanted {
             return Err(Rejection::NotThisStep.into());
         }
-        if self.0 <= purged(case.view, case.via)?.number {
-            return Ok(Done::unlisted(Default::default()));
+        if self.0 <= purged(context.view, context.via)?.number {
+            return Ok(Effects::unaudited(Default::default()));
         }
-        Ok(Done { node: Some(case.via), ..Done::row(purged_key(case.via), &Purged { number: self.0, at: case.at }) })
+        Ok(Effects {
+            node: Some(context.via),
+            ..Effects::row(purged_key(context.via), &LastPurge { number: self.0, at: context.at })
+        })
     }
 }

@@ -139,7 +139,7 @@ pub(crate) fn last_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
 }
 
 /// Ids, keys and values of rows.
-pub(crate) type Found = Vec<([u8; 16], Vec<u8>, Vec<u8>)>;
+pub(crate) type RowsWithIds = Vec<([u8; 16], Vec<u8>, Vec<u8>)>;
 
 /// Returns a page of the rows with keys `prefix | id[16]`, starting after the id `after`.
 pub(crate) fn by_id(
@@ -147,7 +147,7 @@ pub(crate) fn by_id(
     prefix: Prefix,
     after: Option<[u8; 16]>,
     limit: usize,
-) -> Result<Found, ViewFault> {
+) -> Result<RowsWithIds, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix, &[]));
     if let Some(after) = after {
         range = range.after(&key(prefix, &[&after]));
@@ -183,10 +183,10 @@ impl Edit<'_> {
 }
 
 /// A callback that receives the key and the value of a row.
-type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
+type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
 
 /// Calls `visit` for each row of a range, page by page.
-pub(crate) fn each(view: &dyn View, mut range: KeyRange, visit: Visit<'_>) -> Result<(), ViewFault> {
+pub(crate) fn each(view: &dyn View, mut range: KeyRange, visit: RowVisitor<'_>) -> Result<(), ViewFault> {
     loop {
         let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
         page.iter().try_for_each(|(key, value)| visit(key, value))?;

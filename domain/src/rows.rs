@@ -18,8 +18,8 @@ pub use crate::certificates::rows::*;
 pub use crate::consents::rows::*;
 pub use crate::directory::rows::*;
 pub use crate::erasures::{
-    CHART_YEARS_MIN, Drained, ListSignature, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures, hold,
-    holds, is_hidden, open_erasures, privacy_head, stolen_at, undecided_erasure_of,
+    CHART_YEARS_MIN, ListSignature, OutboxDrained, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures,
+    hold, holds, is_hidden, open_erasures, privacy_head, stolen_at, undecided_erasure_of,
 };
 pub use crate::images::rows::*;
 pub use crate::imports::rows::*;

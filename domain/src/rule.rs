@@ -36,7 +36,7 @@ pub(crate) trait Rule {
     fn check_limits(&self) -> Result<(), Rejection>;
 
     /// Decides the command from the current rows, and returns the changes to write.
-    fn decide(&self, case: &Case<'_>) -> Ruling;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult;
 }
 
 impl<T: Rule> NeedsFormatLevel for T {
@@ -80,7 +80,7 @@ pub(crate) struct Right {
     /// The object's unit; `None` if the object has none or is unknown.
     pub(crate) unit: Option<UnitId>,
     /// A second unit in which the right is needed, such as the unit that a booking moves to.
-    pub(crate) also: Option<UnitId>,
+    pub(crate) second_unit: Option<UnitId>,
     /// The right in the actor's own unit is enough. `unit` is then only for the audit trail.
     pub(crate) is_for_any_unit: bool,
 }
@@ -88,12 +88,12 @@ pub(crate) struct Right {
 impl Right {
     /// Builds the right on an object that belongs to no patient and to no unit.
     pub(crate) fn new(module: Module, action: Action, object: Object) -> Self {
-        Self { module, action, object, patient: None, unit: None, also: None, is_for_any_unit: false }
+        Self { module, action, object, patient: None, unit: None, second_unit: None, is_for_any_unit: false }
     }
 }
 
 /// The context in which a command is decided.
-pub(crate) struct Case<'a> {
+pub(crate) struct RuleContext<'a> {
     /// The rows before the command.
     pub(crate) view: &'a dyn View,
     /// The cluster time, which never goes back.
@@ -110,14 +110,14 @@ pub(crate) struct Case<'a> {
 
 /// The result of an accepted command, with the rows to write.
 #[derive(Default)]
-pub(crate) struct Done {
+pub(crate) struct Effects {
     /// The object's version after the command; 0 for objects without versions.
     pub(crate) version: u32,
     pub(crate) changed: bool,
     /// The id of a node that joined.
     pub(crate) node: Option<NodeId>,
     /// The affected objects, if the command alone does not identify them. The audit trail gets an entry for each.
-    pub(crate) about: Vec<About>,
+    pub(crate) about: Vec<AffectedObject>,
     /// Reads that a node served. The audit trail gets these entries instead of one for the command that reports them.
     pub(crate) reads: Option<Vec<AuditEntry>>,
     /// The changes to the object's own rows, without those of the audit trail.
@@ -127,7 +127,7 @@ pub(crate) struct Done {
 }
 
 /// One of several objects that a command affects.
-pub(crate) struct About {
+pub(crate) struct AffectedObject {
     pub(crate) object: Object,
     pub(crate) patient: Option<PatientId>,
     pub(crate) unit: Option<UnitId>,
@@ -135,7 +135,7 @@ pub(crate) struct About {
     pub(crate) version: Option<u32>,
 }
 
-impl Done {
+impl Effects {
     /// The result of a command that finds the state already as it asks.
     pub(crate) fn unchanged(version: u32) -> Self {
         Self { version, ..Self::default() }
@@ -149,7 +149,7 @@ impl Done {
     }
 
     /// The result of a node's bookkeeping, which gets no entry in the audit trail.
-    pub(crate) fn unlisted(changes: Changes) -> Self {
+    pub(crate) fn unaudited(changes: Changes) -> Self {
         Self { changed: !changes.is_empty(), reads: Some(Vec::new()), changes, ..Self::default() }
     }
 
@@ -160,24 +160,24 @@ impl Done {
 }
 
 /// The reason why a rule ended early.
-pub(crate) enum Stop {
+pub(crate) enum RuleError {
     /// The rule rejects the command.
     Rejected(Rejection),
     /// The rows cannot be read, so the command has no outcome.
     Fault(ViewFault),
 }
 
-impl From<Rejection> for Stop {
+impl From<Rejection> for RuleError {
     fn from(rejection: Rejection) -> Self {
         Self::Rejected(rejection)
     }
 }
 
-impl From<ViewFault> for Stop {
+impl From<ViewFault> for RuleError {
     fn from(fault: ViewFault) -> Self {
         Self::Fault(fault)
     }
 }
 
 /// The result of deciding a command.
-pub(crate) type Ruling = Result<Done, Stop>;
+pub(crate) type RuleResult = Result<Effects, RuleError>;

@@ -6,7 +6,7 @@
 //! The audit trail records all four steps, so no row is needed. A cut-off unit still shows the joint chart, and delivers its
 //! changes after the separation.
 
-use crate::audit::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
+use crate::audit::rows::{AuditPosition, audit_of_patient, latest_audit_of_patient};
 use crate::id::PatientId;
 use crate::imports::Subject;
 use crate::imports::rows::import_mark;
@@ -29,7 +29,7 @@ const NOTE_SAVE_DELAY_MS_MAX: i64 = 60_000;
 /// The end of a merge of `pair`.
 struct Separation {
     pair: [PatientId; 2],
-    place: AuditPlace,
+    place: AuditPosition,
     at: ClusterTime,
 }
 
@@ -43,7 +43,9 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
     if view.get(&same_person_key(patient))?.is_none() {
         return Ok(None);
     }
-    let (group, mut separations, mut reviewed) = (same_person(view, patient)?, Vec::new(), None);
+    let group = same_person(view, patient)?;
+    let mut separations = Vec::new();
+    let mut reviewed = None;
     for &id in &group {
         let mut review = None;
         let is_told = walk_audit_backwards(view, id, &mut |place, entry| {
@@ -65,7 +67,7 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
     for separation in &separations {
         let [one, other] = separation.pair;
         for pair in [(one, other), (other, one)] {
-            let mixed = separation.mixed(view, pair)?;
+            let mixed = separation.change_while_merged(view, pair)?;
             starts.extend(mixed.filter(|(_, warns_from)| Some(*warns_from) > reviewed).map(|(start, _)| start));
         }
     }
@@ -89,12 +91,13 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
 impl Separation {
     /// If somebody changed the chart of `patient` while it was joint, returns the time of the merge, and the place in the audit
     /// trail from which the warning applies.
-    fn mixed(
+    fn change_while_merged(
         &self,
         view: &dyn View,
         (patient, other): (PatientId, PatientId),
-    ) -> Result<Option<(ClusterTime, AuditPlace)>, ViewFault> {
-        let (mut start, mut last_change) = (self.at, None);
+    ) -> Result<Option<(ClusterTime, AuditPosition)>, ViewFault> {
+        let mut start = self.at;
+        let mut last_change = None;
         let is_told = walk_audit_backwards(view, patient, &mut |place, entry| {
             let is_unaware = place < self.place || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
             last_change = last_change.or((is_unaware && is_chart_change(entry)).then_some(place));
@@ -142,7 +145,7 @@ fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
 fn walk_audit_backwards(
     view: &dyn View,
     patient: PatientId,
-    goes_on: &mut dyn FnMut(AuditPlace, &AuditEntry) -> bool,
+    goes_on: &mut dyn FnMut(AuditPosition, &AuditEntry) -> bool,
 ) -> Result<bool, ViewFault> {
     let mut before = None;
     for _ in 0..ENTRIES_READ_MAX / PAGE_ENTRIES {

@@ -82,7 +82,7 @@ pub struct Actor {
     pub unit: Option<UnitId>,
     /// Set if the actor is a person; from format level 4 on.
     #[n(3)]
-    pub through: Option<Through>,
+    pub through: Option<ViaProgram>,
 }
 
 impl Actor {
@@ -95,7 +95,7 @@ impl Actor {
 
 /// The program through which a person acts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Through {
+pub struct ViaProgram {
     /// The actor id of the program's certificate.
     #[n(0)]
     pub program: ActorId,

@@ -4,11 +4,11 @@
 //! 95 id     Remark
 //! ```
 
-use crate::bounds::{hold, operators_reason};
+use crate::bounds::{operators_reason, require};
 use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, all, key, prefix, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
@@ -93,23 +93,24 @@ impl Rule for SettleTodo {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_plain = self.id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-        hold(is_plain && (1..=ID_BYTES_MAX).contains(&self.id.len()), Field::Content)?;
+        require(is_plain && (1..=ID_BYTES_MAX).contains(&self.id.len()), Field::Content)?;
         match &self.decision {
             Some(Decision::Accepted(reason)) => operators_reason(reason),
             Some(Decision::Done) | None => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut edit = Edit::new(case.view);
-        let stays =
-            |row: &Remark| row.id != self.id && (row.decision == Decision::Done || row.acceptance(case.at).is_some());
-        let (kept, ended): (Vec<_>, Vec<_>) = remarks(case.view)?.into_iter().partition(stays);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        let stays = |row: &Remark| {
+            row.id != self.id && (row.decision == Decision::Done || row.acceptance(context.at).is_some())
+        };
+        let (kept, ended): (Vec<_>, Vec<_>) = remarks(context.view)?.into_iter().partition(stays);
         ended.iter().for_each(|row| edit.delete(remark_key(&row.id)));
         if let Some(decision) = self.decision.clone() {
-            hold(kept.len() < REMARKS_MAX, Field::Content)?;
-            edit.put(remark_key(&self.id), &Remark { id: self.id.clone(), decision, at: case.at });
+            require(kept.len() < REMARKS_MAX, Field::Content)?;
+            edit.put(remark_key(&self.id), &Remark { id: self.id.clone(), decision, at: context.at });
         }
-        Ok(Done::changed(0, edit.into_changes()))
+        Ok(Effects::changed(0, edit.into_changes()))
     }
 }

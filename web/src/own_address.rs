@@ -33,11 +33,11 @@ pub(crate) struct OwnAddress {
     address: String,
     /// A digest of the address and of the root certificate that browsers must trust.
     pub(crate) mark: u64,
-    known: Mutex<Known>,
+    known: Mutex<AddressCache>,
 }
 
 #[derive(Default)]
-struct Known {
+struct AddressCache {
     checked: Option<(Finding, Instant)>,
     local: Option<IpAddr>,
     asked_at: Option<Instant>,
@@ -143,7 +143,7 @@ impl OwnAddress {
         finding
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn known(&self) -> MutexGuard<'_, AddressCache> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

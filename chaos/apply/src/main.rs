@@ -34,9 +34,9 @@ fn main() -> anyhow::Result<()> {
 
 fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
     let levels = Arc::new(Levels::unmarked(LEVEL_NEWEST));
-    levels.reach(LEVEL_NEWEST)?;
+    levels.mark_reached(LEVEL_NEWEST)?;
     let seal = StorageSeal::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
-    let (seal, owner) = (Arc::new(seal.following(levels)), Owner { cluster: CLUSTER, incarnation: 1, node: NODE });
+    let (seal, owner) = (Arc::new(seal.with_levels(levels)), Owner { cluster: CLUSTER, incarnation: 1, node: NODE });
     let snapshots = Snapshots::open(&directory.join("snapshots"), seal.clone())?;
     let options = rebuild::Options { dir: directory.join("state"), owner, engine: EngineKind::Fjall, seal };
     Ok(rebuild::open(&options, &snapshots)?.store)

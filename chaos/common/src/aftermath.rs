@@ -1,7 +1,7 @@
 //! Checks that follow every measurement under load: each node with the root key has every acknowledged write, all replicas are
 //! equal, and nobody is double-booked.
 
-use crate::ground::{say, yes};
+use crate::ground::{pass_or_fail, say};
 use anyhow::Context;
 use plantao_client_core::Cluster;
 use plantao_node_local::local_network::LocalNetwork;
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 /// The results of the checks after a load.
 #[derive(Debug, Default, Serialize)]
-pub struct Aftermath {
+pub struct FinalChecks {
     /// Keyed by node name.
     pub acknowledged: BTreeMap<String, AcknowledgedReport>,
     /// Writes whose outcome was still unknown when their request expired.
@@ -24,7 +24,7 @@ pub struct Aftermath {
     overlaps: OverlapReport,
 }
 
-impl Aftermath {
+impl FinalChecks {
     /// Waits for the cluster to settle, then runs the checks. The load must have ended.
     pub async fn of(network: &LocalNetwork, cluster: &Cluster, stage: &Stage, ledger: Ledger) -> anyhow::Result<Self> {
         Ok(Self {
@@ -55,7 +55,7 @@ impl Aftermath {
                 report.missing,
                 report.different,
                 report.unexpected,
-                yes(report.holds())
+                pass_or_fail(report.holds())
             ));
         }
         let first = self.first_failure.as_deref().map(|first| format!(", first: {first}")).unwrap_or_default();
@@ -93,6 +93,6 @@ pub async fn copies_are_equal(network: &LocalNetwork) -> anyhow::Result<bool> {
 
 /// Prints whether the replicas are equal and whether anybody is double-booked.
 pub fn say_copies(are_equal: bool, overlaps: &OverlapReport) {
-    say(&format!("copies equal: {}", yes(are_equal)));
-    say(&format!("nobody booked twice in {} bookings: {}", overlaps.appointments, yes(overlaps.holds())));
+    say(&format!("copies equal: {}", pass_or_fail(are_equal)));
+    say(&format!("nobody booked twice in {} bookings: {}", overlaps.appointments, pass_or_fail(overlaps.holds())));
 }

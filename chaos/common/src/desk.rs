@@ -8,7 +8,7 @@ use std::cell::Cell;
 const FIRST_SLOT_MS: i64 = 1_924_992_000_000;
 const SLOT_MS: i64 = 10 * 60 * 1_000;
 
-pub struct Desk {
+pub struct BookingClient {
     cluster: Cluster,
     /// The template for bookings; each booking fills in its start and end.
     slot: v1::Slot,
@@ -16,7 +16,7 @@ pub struct Desk {
     booked: Cell<i64>,
 }
 
-impl Desk {
+impl BookingClient {
     /// Registers the desk's unit, practitioner, room and first patient.
     pub async fn open(cluster: Cluster) -> anyhow::Result<Self> {
         let [unit, practitioner, room] = [Id::random()?, Id::random()?, Id::random()?];

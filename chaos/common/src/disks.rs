@@ -1,8 +1,8 @@
 //! Disks that can lose unsynced writes. Each disk is a `chaos-disk` process, controlled by the line protocol in `disk/steer.rs`.
 //! Callers decide which fault to inject and when.
 
-use crate::ground::beside;
-use crate::wires::Cannot;
+use crate::ground::find_program;
+use crate::wires::SetupError;
 use anyhow::{Context, bail};
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
@@ -22,7 +22,7 @@ pub fn lacks() -> Option<&'static str> {
         Some("root, to mount disks that lose what was not synced")
     } else if !Path::new("/dev/fuse").exists() {
         Some("/dev/fuse, for disks that lose what was not synced")
-    } else if beside(None, "chaos-disk", "").is_err() {
+    } else if find_program(None, "chaos-disk", "").is_err() {
         Some("`chaos-disk` beside this program")
     } else {
         None
@@ -41,7 +41,7 @@ pub struct LossyDisk {
 impl LossyDisk {
     /// Creates the directory `at` and mounts an empty disk on it. Synced data is stored on the file system that contains `at`.
     pub fn mount(at: &Path, seed: u64) -> anyhow::Result<Self> {
-        let program = beside(None, "chaos-disk", "nothing: it stands beside this program")?;
+        let program = find_program(None, "chaos-disk", "nothing: it stands beside this program")?;
         let made = DirBuilder::new().recursive(true).mode(0o700).create(at);
         made.with_context(|| format!("cannot make {}", at.display()))?;
         let mut command = Command::new(&program);
@@ -54,7 +54,7 @@ impl LossyDisk {
         let mut disk = Self { at: at.to_owned(), child, orders, answers };
         match disk.answer()?.as_str() {
             "ready" => Ok(disk),
-            said => Err(Cannot::Refused { command: "chaos-disk".to_owned(), said: said.to_owned() }.into()),
+            said => Err(SetupError::Refused { command: "chaos-disk".to_owned(), said: said.to_owned() }.into()),
         }
     }
 

@@ -23,7 +23,7 @@ pub type CommandRun<'a> = Pin<Box<dyn Future<Output = anyhow::Result<ExitCode>> 
 
 /// What every command takes.
 #[derive(Debug, clap::Args)]
-pub struct Ground {
+pub struct CommonOptions {
     /// A file for all figures.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -35,8 +35,8 @@ pub struct Ground {
     dir: Option<PathBuf>,
 }
 
-/// The program and the working directory of a run, resolved from the `Ground` options.
-pub struct Standing {
+/// The program and the working directory of a run, resolved from the `CommonOptions` options.
+pub struct Workspace {
     /// The path of `plantaod`.
     pub program: PathBuf,
     /// The directory for the cluster; it is absent or empty at first.
@@ -45,7 +45,7 @@ pub struct Standing {
     _temporary: Option<tempfile::TempDir>,
 }
 
-impl Standing {
+impl Workspace {
     /// Returns a copy that uses the subdirectory `name`, for a run with several clusters.
     #[must_use]
     pub fn within(&self, name: &str) -> Self {
@@ -53,10 +53,10 @@ impl Standing {
     }
 }
 
-impl Ground {
+impl CommonOptions {
     /// Finds `plantaod`, and creates a temporary directory unless `--dir` was given.
-    pub fn stand(&self) -> anyhow::Result<Standing> {
-        let program = beside(self.program.as_deref(), "plantaod", "--program")?;
+    pub fn workspace(&self) -> anyhow::Result<Workspace> {
+        let program = find_program(self.program.as_deref(), "plantaod", "--program")?;
         let (directory, temporary) = match &self.dir {
             Some(directory) => (directory.clone(), None),
             None => {
@@ -64,7 +64,7 @@ impl Ground {
                 (temporary.path().join("network"), Some(temporary))
             }
         };
-        Ok(Standing { program, directory, _temporary: temporary })
+        Ok(Workspace { program, directory, _temporary: temporary })
     }
 
     /// Writes the results to the `--json` file, if one was given.
@@ -76,7 +76,7 @@ impl Ground {
 }
 
 /// Returns the path in `named`, or else the program `name` in this executable's directory.
-pub fn beside(named: Option<&Path>, name: &str, option: &str) -> anyhow::Result<PathBuf> {
+pub fn find_program(named: Option<&Path>, name: &str, option: &str) -> anyhow::Result<PathBuf> {
     let program = match named {
         Some(program) => program.to_owned(),
         None => std::env::current_exe().context("cannot find this program's own file")?.with_file_name(name),
@@ -105,7 +105,7 @@ pub fn exit(held: bool) -> ExitCode {
 }
 
 /// Returns the printed word for a check that passed or failed.
-pub fn yes(held: bool) -> &'static str {
+pub fn pass_or_fail(held: bool) -> &'static str {
     if held { "ok" } else { "FAILED" }
 }
 

@@ -20,7 +20,7 @@ pub struct Operator {
 }
 
 /// The result of one CLI command.
-pub struct Told {
+pub struct CliOutput {
     /// `None` if a signal ended the command.
     pub code: Option<i32>,
     pub took: Duration,
@@ -41,7 +41,7 @@ impl Operator {
     }
 
     /// Runs one command to its end.
-    pub async fn run<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<Told> {
+    pub async fn run<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<CliOutput> {
         let mut process = command(&self.words, &self.program);
         // The caller's own `PLANTAO_` variables are not meant for the test cluster.
         for (name, _) in
@@ -53,7 +53,7 @@ impl Operator {
         process.stdin(Stdio::null()).kill_on_drop(true);
         let started = Instant::now();
         let output = process.output().await.with_context(|| format!("cannot start {}", self.program.display()))?;
-        Ok(Told {
+        Ok(CliOutput {
             code: output.status.code(),
             took: started.elapsed(),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
@@ -62,13 +62,13 @@ impl Operator {
     }
 
     /// Runs one command, and fails unless its exit code is 0.
-    pub async fn done<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<Told> {
-        let told = self.run(arguments).await?;
-        if told.code != Some(0) {
+    pub async fn done<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<CliOutput> {
+        let output = self.run(arguments).await?;
+        if output.code != Some(0) {
             let command: Vec<_> = arguments.iter().map(|word| word.as_ref().to_string_lossy()).collect();
-            bail!("`plantao {}` ended with {:?}: {}{}", command.join(" "), told.code, told.stdout, told.stderr);
+            bail!("`plantao {}` ended with {:?}: {}{}", command.join(" "), output.code, output.stdout, output.stderr);
         }
-        Ok(told)
+        Ok(output)
     }
 }
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 /// SplitMix64 (Steele, Lea, Flood 2014): one word of state, and every seed is a good one.
 #[derive(Clone, Debug)]
-pub struct Chance(u64);
+pub struct SeededRng(u64);
 
-impl Chance {
+impl SeededRng {
     /// Returns the generator for stream `stream` of a seed. The streams of a seed are independent.
     pub fn of(seed: u64, stream: u64) -> Self {
-        let mut chance = Self(seed);
-        let mixed = chance.word() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let mut rng = Self(seed);
+        let mixed = rng.word() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         Self(mixed)
     }
 
@@ -63,23 +63,23 @@ mod tests {
     // A seed quoted in a commit message must reproduce the same run years later.
     #[test]
     fn seed_output_is_stable_and_streams_differ() {
-        let mut chance = Chance(0);
-        assert_eq!([chance.word(), chance.word()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
-        let first = |seed, stream| Chance::of(seed, stream).word();
+        let mut rng = SeededRng(0);
+        assert_eq!([rng.word(), rng.word()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
+        let first = |seed, stream| SeededRng::of(seed, stream).word();
         assert_eq!(first(7, 1), first(7, 1));
         assert!(first(7, 1) != first(7, 2) && first(7, 1) != first(8, 1));
     }
 
     #[test]
     fn random_numbers_stay_within_their_bounds() {
-        let mut chance = Chance::of(1, 1);
+        let mut rng = SeededRng::of(1, 1);
         let (least, most) = (Duration::from_millis(5), Duration::from_millis(7));
         let mut seen = std::collections::BTreeSet::new();
         for _ in 0..200 {
-            seen.insert(chance.between(least, most).as_millis());
-            assert!(chance.below(3) < 3);
+            seen.insert(rng.between(least, most).as_millis());
+            assert!(rng.below(3) < 3);
         }
         assert_eq!(seen.into_iter().collect::<Vec<_>>(), [5, 6, 7]);
-        assert_eq!((chance.below(0), chance.one_of::<u8>(&[])), (0, None));
+        assert_eq!((rng.below(0), rng.one_of::<u8>(&[])), (0, None));
     }
 }

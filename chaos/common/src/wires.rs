@@ -9,7 +9,7 @@
 //!       └──────── 198.19.N.1 ── veth ─────────── the same   198.19.N.2    open: what is asked loads no line
 //! ```
 //! The bridge has its own namespace because a host that runs containers filters what its own bridges forward.
-//! The addresses are those reserved for benchmarks (RFC 2544). Names contain this process's id, and dropping `Wires` removes
+//! The addresses are those reserved for benchmarks (RFC 2544). Names contain this process's id, and dropping `VirtualNetwork` removes
 //! every namespace and link, also after a failure.
 
 use plantao_node_local::local_network::Endpoints;
@@ -19,7 +19,7 @@ use std::process::{Command, Stdio};
 
 /// The reason why the virtual network could not be set up.
 #[derive(Debug, thiserror::Error)]
-pub enum Cannot {
+pub enum SetupError {
     /// A required program could not be started.
     #[error("`{program}` cannot be started: install iproute2")]
     NoProgram {
@@ -52,7 +52,7 @@ pub struct Line {
 }
 
 /// The namespaces and virtual links of one cluster.
-pub struct Wires {
+pub struct VirtualNetwork {
     /// The name of the bridge's namespace, and also of the host's end of the link to the bridge.
     hub: String,
     /// The third octet of all addresses.
@@ -62,7 +62,7 @@ pub struct Wires {
     management: String,
     /// Whether the last node is behind a slow link.
     is_thin: bool,
-    is_laid: bool,
+    is_created: bool,
 }
 
 const BRIDGE: &str = "hub";
@@ -73,10 +73,10 @@ const ADMIN: u16 = 7_401;
 const PEER: u16 = 7_402;
 const METRICS: u16 = 7_403;
 
-impl Wires {
+impl VirtualNetwork {
     /// Creates namespaces and links for `count` nodes (at most 250). The last node is behind `line`, if given. `nth` (0 or 1)
     /// distinguishes the clusters of one process.
-    pub fn lay(nth: u8, count: u8, line: Option<&Line>) -> Result<Self, Cannot> {
+    pub fn create(nth: u8, count: u8, line: Option<&Line>) -> Result<Self, SetupError> {
         let pid = std::process::id();
         let net = u8::try_from(pid % 120).unwrap_or(0) * 2 + nth % 2;
         let prefix = format!("plt{pid}{}", char::from(b'a' + nth % 26));
@@ -86,10 +86,10 @@ impl Wires {
             namespaces: Vec::new(),
             management: format!("{prefix}m"),
             is_thin: line.is_some(),
-            is_laid: false,
+            is_created: false,
         };
         ip(&["netns", "add", &prefix])?;
-        wires.is_laid = true;
+        wires.is_created = true;
         ip(&["-n", &prefix, "link", "add", BRIDGE, "type", "bridge"])?;
         ip(&["-n", &prefix, "link", "set", BRIDGE, "up"])?;
         ip(&["link", "add", &prefix, "type", "veth", "peer", "name", "out", "netns", &prefix])?;
@@ -110,7 +110,7 @@ impl Wires {
                 let shape = ["root", "tbf", "rate", &line.rate, "burst", &line.burst, "latency", &line.latency];
                 tc(&[&["-n", &prefix, "qdisc", "add", "dev", &outer][..], &shape].concat())?;
                 tc(&[&["-n", &namespace, "qdisc", "add", "dev", "eth0"][..], &shape].concat())?;
-                wires.lay_management(&namespace)?;
+                wires.create_management(&namespace)?;
             }
         }
         Ok(wires)
@@ -118,7 +118,7 @@ impl Wires {
 
     /// Adds an unshaped link for admin and metrics requests. The link bypasses the bridge, so that neither end answers there for
     /// the other's address.
-    fn lay_management(&self, namespace: &str) -> Result<(), Cannot> {
+    fn create_management(&self, namespace: &str) -> Result<(), SetupError> {
         let outer = &self.management;
         ip(&["link", "add", outer, "type", "veth", "peer", "name", "mgmt", "netns", namespace])?;
         ip(&["address", "add", &format!("198.19.{}.1/30", self.net), "dev", outer])?;
@@ -159,27 +159,27 @@ impl Wires {
     }
 }
 
-impl Wires {
+impl VirtualNetwork {
     /// Replaces the nftables rules of the node at position `at`.
-    pub fn filter(&self, at: usize, rules: &str) -> Result<(), Cannot> {
+    pub fn filter(&self, at: usize, rules: &str) -> Result<(), SetupError> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         run("ip", &["netns", "exec", namespace, "nft", "-f", "-"], rules)
     }
 
     /// Runs `ip address VERB` for an additional address of the node at position `at`.
-    pub fn change_address(&self, at: usize, verb: &str, address: Ipv4Addr) -> Result<(), Cannot> {
+    pub fn change_address(&self, at: usize, verb: &str, address: Ipv4Addr) -> Result<(), SetupError> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         ip(&["-n", namespace, "address", verb, &format!("{address}/32"), "dev", "eth0"])
     }
 
     /// Flushes the connection tracking table of the node at position `at`. Needs `conntrack`.
-    pub fn forget_connections(&self, at: usize) -> Result<(), Cannot> {
+    pub fn forget_connections(&self, at: usize) -> Result<(), SetupError> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         run("ip", &["netns", "exec", namespace, "conntrack", "--flush"], "")
     }
 
     /// Limits the outgoing traffic of the node at position `at` to `kbit` kilobits per second. `None` removes the limit.
-    pub fn thin(&self, at: usize, kbit: Option<u32>) -> Result<(), Cannot> {
+    pub fn limit_rate(&self, at: usize, kbit: Option<u32>) -> Result<(), SetupError> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         match kbit {
             Some(kbit) => {
@@ -192,10 +192,10 @@ impl Wires {
     }
 }
 
-impl Drop for Wires {
+impl Drop for VirtualNetwork {
     fn drop(&mut self) {
         // The kernel removes a namespace's links asynchronously, and the next cluster may need their names before that.
-        if self.is_laid {
+        if self.is_created {
             for link in [&self.hub, &self.management] {
                 let _ = ip(&["link", "delete", link]);
             }
@@ -204,22 +204,22 @@ impl Drop for Wires {
         for namespace in &self.namespaces {
             let _ = ip(&["netns", "delete", namespace]);
         }
-        if self.is_laid {
+        if self.is_created {
             let _ = ip(&["netns", "delete", &self.hub]);
         }
     }
 }
 
-fn ip(arguments: &[&str]) -> Result<(), Cannot> {
+fn ip(arguments: &[&str]) -> Result<(), SetupError> {
     run("ip", arguments, "")
 }
 
-fn tc(arguments: &[&str]) -> Result<(), Cannot> {
+fn tc(arguments: &[&str]) -> Result<(), SetupError> {
     run("tc", arguments, "")
 }
 
 /// Runs a program to completion with `input`, which must be small, as its standard input.
-fn run(program: &'static str, arguments: &[&str], input: &str) -> Result<(), Cannot> {
+fn run(program: &'static str, arguments: &[&str], input: &str) -> Result<(), SetupError> {
     let running = || {
         let mut process = Command::new(program);
         process.args(arguments).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
@@ -228,10 +228,10 @@ fn run(program: &'static str, arguments: &[&str], input: &str) -> Result<(), Can
         let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes()));
         process.wait_with_output()
     };
-    let output = running().map_err(|source| Cannot::NoProgram { program, source })?;
+    let output = running().map_err(|source| SetupError::NoProgram { program, source })?;
     if output.status.success() {
         return Ok(());
     }
     let said = String::from_utf8_lossy(&output.stderr).trim().replace('\n', "; ");
-    Err(Cannot::Refused { command: format!("{program} {}", arguments.join(" ")), said })
+    Err(SetupError::Refused { command: format!("{program} {}", arguments.join(" ")), said })
 }

@@ -7,9 +7,11 @@
 //! for each kind and number of programs:   etcd, ours, etcd, ours, …   medians of the rates, CPU of the three servers
 //! ```
 
-use crate::etcd::{Deed, Etcd};
-use crate::turns::{self, CONNECTIONS, Place, Side, Turn, WARMUP, processor_seconds, ratio, side, word};
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use crate::etcd::{BenchOperation, Etcd};
+use crate::turns::{
+    self, CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, processor_seconds, ratio, side, word,
+};
+use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
 use plantao_client::bench::{BenchKind, BenchOptions};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
 use serde::Serialize;
@@ -40,16 +42,16 @@ pub struct Compare {
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     etcd: PathBuf,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
 struct Row {
     kind: BenchKind,
     clients: u16,
-    place: Place,
-    etcd: Side,
-    plantao: Side,
+    place: ClientTarget,
+    etcd: SystemMedians,
+    plantao: SystemMedians,
     /// Plantão's throughput divided by etcd's.
     rate_ratio: f64,
     /// Entries that Plantão's slowest node had not applied when the clients stopped, in the worst run.
@@ -69,16 +71,16 @@ struct Figures {
 
 pub fn run(arguments: &Compare) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
-    let etcd = Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &network).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
+    let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &network).await?;
     etcd.fill().await?;
     let theirs = etcd.processes();
     let duration = Duration::from_secs(arguments.seconds);
@@ -89,14 +91,18 @@ async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<Exi
     say("                                 etcd                                plantao");
     say("kind   clients at           ops/s  p50 ms  p99 ms  CPU s/1000     ops/s  p50 ms  p99 ms  CPU s/1000   ratio");
     let (mut rows, mut held) = (Vec::new(), true);
-    for (kind, deed) in [(BenchKind::Write, Deed::Put), (BenchKind::Book, Deed::Book), (BenchKind::Read, Deed::Get)] {
+    for (kind, deed) in [
+        (BenchKind::Write, BenchOperation::Put),
+        (BenchKind::Book, BenchOperation::Book),
+        (BenchKind::Read, BenchOperation::Get),
+    ] {
         for (clients, place) in places(&arguments.clients) {
             let programs = usize::from(clients);
             let (mut of_etcd, mut of_ours, mut behind) = (Vec::new(), Vec::new(), 0);
             for _ in 0..arguments.runs {
                 let before = processor_seconds(&theirs)?;
                 let answers = etcd.run(place, deed, programs, CONNECTIONS, WARMUP, duration).await?;
-                of_etcd.push(Turn {
+                of_etcd.push(RunResult {
                     ops_per_second: answers.ops_per_second,
                     p50_ms: answers.p50_us as f64 / 1_000.0,
                     p99_ms: answers.p99_us as f64 / 1_000.0,
@@ -115,7 +121,7 @@ async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<Exi
             rows.push(row);
         }
     }
-    arguments.ground.write(&Figures {
+    arguments.common.write(&Figures {
         schema_version: 1,
         seconds: arguments.seconds,
         runs: arguments.runs,
@@ -123,7 +129,7 @@ async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<Exi
         rows,
         held,
     })?;
-    say(&format!("every node kept up: {}", yes(held)));
+    say(&format!("every node kept up: {}", pass_or_fail(held)));
     drop(etcd);
     network.stop_all().await?;
     Ok(exit(held))
@@ -136,16 +142,16 @@ impl Row {
 }
 
 /// A single client talks to one node, so it is measured at the leader and at a follower. Several clients talk to all nodes.
-fn places(clients: &[u16]) -> Vec<(u16, Place)> {
+fn places(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
     let of = |clients: &u16| match clients {
-        1 => vec![(1, Place::Leader), (1, Place::Follower)],
-        more => vec![(*more, Place::All)],
+        1 => vec![(1, ClientTarget::Leader), (1, ClientTarget::Follower)],
+        more => vec![(*more, ClientTarget::All)],
     };
     clients.iter().flat_map(of).collect()
 }
 
 fn line(row: &Row) -> String {
-    let side = |side: &Side| {
+    let side = |side: &SystemMedians| {
         format!(
             "{:>8.0} {:>7.2} {:>7.2} {:>11.2}",
             side.ops_per_second, side.p50_ms, side.p99_ms, side.server_cpu_seconds_per_1000
@@ -156,9 +162,9 @@ fn line(row: &Row) -> String {
     let failed = if failed == 0 { String::new() } else { format!("   {failed} errors") };
     let behind = if row.keeps_up() { String::new() } else { format!("   {} entries behind", row.behind) };
     let place = match row.place {
-        Place::All => "all",
-        Place::Leader => "leader",
-        Place::Follower => "follower",
+        ClientTarget::All => "all",
+        ClientTarget::Leader => "leader",
+        ClientTarget::Follower => "follower",
     };
     format!(
         "{kind:<6} {:>7} {place:<8}  {}  {} {:>7.2}{failed}{behind}",

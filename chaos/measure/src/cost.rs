@@ -3,8 +3,8 @@
 
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
 use plantao_chaos_common::operator::{command, resident_peak};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
@@ -31,23 +31,23 @@ pub struct Cost {
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 pub fn run(arguments: &Cost) -> CommandRun<'_> {
-    Box::pin(async move { until_signal(measure(arguments, &arguments.ground.stand()?)).await })
+    Box::pin(async move { until_signal(measure(arguments, &arguments.common.workspace()?)).await })
 }
 
-async fn measure(arguments: &Cost, standing: &Standing) -> anyhow::Result<ExitCode> {
-    fs::create_dir_all(&standing.directory)?;
+async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&workspace.directory)?;
     let figures = BTreeMap::from([
-        ("instructions_of_entry", instructions_per_entry(standing).await?),
-        ("instructions_of_call", Box::pin(of_call(standing)).await?),
-        ("peak_mebibytes", Box::pin(peak_bytes(standing)).await? >> 20),
+        ("instructions_of_entry", instructions_per_entry(workspace).await?),
+        ("instructions_of_call", Box::pin(of_call(workspace)).await?),
+        ("peak_mebibytes", Box::pin(peak_bytes(workspace)).await? >> 20),
     ]);
     figures.iter().for_each(|(name, value)| say(&format!("{name}: {value}")));
     let held = arguments.against.as_deref().map_or(Ok(true), |path| holds(&figures, path))?;
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     Ok(exit(held))
 }
 
@@ -57,26 +57,26 @@ fn holds(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
     for (name, value) in figures {
         let before = recorded.get(*name).with_context(|| format!("{} lacks {name}", path.display()))?;
         let is_within = value * 100 < before * (100 + GROWTH_PERCENT_MAX);
-        say(&format!("{name} has grown by less than a tenth from {before}: {}", yes(is_within)));
+        say(&format!("{name} has grown by less than a tenth from {before}: {}", pass_or_fail(is_within)));
         held &= is_within;
     }
     Ok(held)
 }
 
-async fn instructions_per_entry(standing: &Standing) -> anyhow::Result<u64> {
-    let profile = standing.directory.join("entry.callgrind");
+async fn instructions_per_entry(workspace: &Workspace) -> anyhow::Result<u64> {
+    let profile = workspace.directory.join("entry.callgrind");
     let output =
-        command(&callgrind(APPLYING, &profile), &standing.program.with_file_name("chaos-apply")).output().await;
+        command(&callgrind(APPLYING, &profile), &workspace.program.with_file_name("chaos-apply")).output().await;
     let output = output.context("cannot start valgrind; install it")?;
     ensure!(output.status.success(), "chaos-apply failed: {}", String::from_utf8_lossy(&output.stderr));
     let entries: u64 = String::from_utf8(output.stdout)?.split(' ').next().unwrap_or_default().parse()?;
     Ok(instructions(&profile)? / entries)
 }
 
-async fn of_call(standing: &Standing) -> anyhow::Result<u64> {
-    let profile = standing.directory.join("call.callgrind");
-    let mut network = one_node(standing, "calls", callgrind(ANSWERING, &profile)).await?;
-    let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+async fn of_call(workspace: &Workspace) -> anyhow::Result<u64> {
+    let profile = workspace.directory.join("call.callgrind");
+    let mut network = one_node(workspace, "calls", callgrind(ANSWERING, &profile)).await?;
+    let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
     for _ in 0..CALLS / 2 {
         desk.book().await?;
         desk.add_record(NOTE_BYTES).await?;
@@ -85,12 +85,12 @@ async fn of_call(standing: &Standing) -> anyhow::Result<u64> {
     Ok(instructions(&profile)? / CALLS)
 }
 
-async fn peak_bytes(standing: &Standing) -> anyhow::Result<u64> {
+async fn peak_bytes(workspace: &Workspace) -> anyhow::Result<u64> {
     // Pins the node to one CPU: the CPU count sets the number of threads, and each thread has its own heap.
     let one_processor = ["taskset", "--cpu-list", &rustix::thread::sched_getcpu().to_string()].map(String::from);
-    let network = one_node(standing, "memory", one_processor.into()).await?;
+    let network = one_node(workspace, "memory", one_processor.into()).await?;
     let work = async |_| {
-        let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+        let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
         for _ in 0..VISITS_OF_DESK {
             desk.visit(0, REPORT_BYTES).await?;
         }
@@ -100,10 +100,10 @@ async fn peak_bytes(standing: &Standing) -> anyhow::Result<u64> {
     resident_peak(&network.nodes()[0])
 }
 
-async fn one_node(standing: &Standing, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalNetwork> {
-    let mut options = NetworkOptions::clinic(standing.program.clone(), name.parse()?, Timers::Wan);
+async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalNetwork> {
+    let mut options = NetworkOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
     options.nodes.truncate(1);
-    let mut network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
+    let mut network = LocalNetwork::create(&workspace.directory.join(name), &options).await?;
     network.stop_all().await?;
     network.start_through(0, launcher)?;
     network.start(0).await?;

@@ -3,7 +3,7 @@
 
 mod wire;
 
-use crate::turns::Place;
+use crate::turns::ClientTarget;
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
@@ -51,7 +51,7 @@ pub struct NoEtcd {
 
 /// The operation that a benchmark client repeats.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Deed {
+pub(crate) enum BenchOperation {
     /// Puts 256 bytes under one of 100,000 keys.
     Put,
     /// If a slot is free, puts the slot and a booking of 256 bytes, else reads the slot.
@@ -62,7 +62,7 @@ pub(crate) enum Deed {
 
 /// The results of one benchmark run.
 #[derive(Debug)]
-pub(crate) struct Answers {
+pub(crate) struct BenchResults {
     pub(crate) ops_per_second: f64,
     pub(crate) p50_us: u64,
     pub(crate) p99_us: u64,
@@ -188,7 +188,7 @@ impl Etcd {
     }
 
     /// The ports of the members in `place`.
-    async fn ports(&self, place: Place) -> anyhow::Result<Vec<u16>> {
+    async fn ports(&self, place: ClientTarget) -> anyhow::Result<Vec<u16>> {
         let mut ports = Vec::new();
         for (port, channel) in self.clients.iter().zip(self.channels(&self.clients, self.clients.len())?) {
             let status: StatusResponse =
@@ -206,7 +206,8 @@ impl Etcd {
 
     /// Sends `signal` to the leader, starts a put at a follower once per `every`, and returns the time until one succeeds.
     pub(crate) async fn interrupt(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
-        let (leader, followers) = (self.ports(Place::Leader).await?[0], self.ports(Place::Follower).await?);
+        let (leader, followers) =
+            (self.ports(ClientTarget::Leader).await?[0], self.ports(ClientTarget::Follower).await?);
         let channels = self.channels(&followers, followers.len())?;
         let nth = self.clients.iter().position(|port| *port == leader).context("etcd has no leader")?;
         let (member, command) = &mut self.members[nth];
@@ -229,20 +230,20 @@ impl Etcd {
     /// Runs `programs` clients for `duration` after `warmup`, over at most `connections` connections to the members in `place`.
     pub(crate) async fn run(
         &self,
-        place: Place,
-        deed: Deed,
+        place: ClientTarget,
+        operation: BenchOperation,
         programs: usize,
         connections: usize,
         warmup: Duration,
         duration: Duration,
-    ) -> anyhow::Result<Answers> {
+    ) -> anyhow::Result<BenchResults> {
         let channels = self.channels(&self.ports(place).await?, connections.min(programs).max(1))?;
         let begin = Instant::now() + warmup;
         let end = begin + duration;
         let mut running = JoinSet::new();
         for nth in 0..programs {
             let (channel, next) = (channels[nth % channels.len()].clone(), Arc::clone(&self.next));
-            running.spawn(async move { work(deed, &channel, &next, begin, end).await });
+            running.spawn(async move { work(operation, &channel, &next, begin, end).await });
         }
         let (mut times, mut errors) = (Vec::new(), 0);
         while let Some(done) = running.join_next().await {
@@ -251,7 +252,7 @@ impl Etcd {
             errors += failed;
         }
         times.sort_unstable();
-        Ok(Answers {
+        Ok(BenchResults {
             ops_per_second: times.len() as f64 / duration.as_secs_f64(),
             p50_us: percentile(&times, 50),
             p99_us: percentile(&times, 99),
@@ -261,7 +262,13 @@ impl Etcd {
     }
 }
 
-async fn work(deed: Deed, channel: &Channel, next: &AtomicU64, begin: Instant, end: Instant) -> (Vec<u64>, u64) {
+async fn work(
+    operation: BenchOperation,
+    channel: &Channel,
+    next: &AtomicU64,
+    begin: Instant,
+    end: Instant,
+) -> (Vec<u64>, u64) {
     let (mut times, mut errors) = (Vec::new(), 0);
     loop {
         let started = Instant::now();
@@ -269,10 +276,10 @@ async fn work(deed: Deed, channel: &Channel, next: &AtomicU64, begin: Instant, e
             return (times, errors);
         }
         let nth = next.fetch_add(1, Ordering::Relaxed);
-        let done = match deed {
-            Deed::Put => put(channel, scattered(nth)).await,
-            Deed::Get => get(channel, scattered(nth)).await,
-            Deed::Book => book(channel, nth).await,
+        let done = match operation {
+            BenchOperation::Put => put(channel, scattered(nth)).await,
+            BenchOperation::Get => get(channel, scattered(nth)).await,
+            BenchOperation::Book => book(channel, nth).await,
         };
         let finished = Instant::now();
         // Only responses within the measured interval count, as in Plantão's benchmark.

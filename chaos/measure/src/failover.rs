@@ -5,9 +5,9 @@
 
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
-use plantao_chaos_common::aftermath::Aftermath;
+use plantao_chaos_common::aftermath::FinalChecks;
 use plantao_chaos_common::ground::{
-    CommandRun, Ground, Standing, exit, median_and_worst, millis, say, until_signal, yes,
+    CommandRun, CommonOptions, Workspace, exit, median_and_worst, millis, pass_or_fail, say, until_signal,
 };
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::load::{Load, LoadOptions};
@@ -45,7 +45,7 @@ pub struct Failover {
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     etcd: PathBuf,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The result of one fault of the leader.
@@ -69,23 +69,23 @@ struct Figures {
     median_max_ms: u64,
     etcd_median_ms: Option<u64>,
     #[serde(flatten)]
-    aftermath: Aftermath,
+    aftermath: FinalChecks,
     held: bool,
 }
 
 pub fn run(arguments: &Failover) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
-    let mut etcd = match Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &network).await {
+    let mut etcd = match Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &network).await {
         Err(error) if error.is::<NoEtcd>() => None,
         started => Some(started?),
     };
@@ -117,7 +117,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
         rounds.push(round);
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = Aftermath::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
     let median_max_ms = millis(median_max);
     let figures = Figures {
@@ -132,7 +132,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
         aftermath,
     };
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -166,7 +166,7 @@ fn conclude(figures: &Figures) {
         "median {} ms (at most {}: {}), worst {} ms",
         figures.median_ms,
         figures.median_max_ms,
-        yes(figures.median_ms <= figures.median_max_ms),
+        pass_or_fail(figures.median_ms <= figures.median_max_ms),
         figures.worst_ms
     ));
     say(&figures.etcd_median_ms.map_or("etcd is not installed, so nothing was compared".to_owned(), |theirs| {

@@ -10,8 +10,10 @@
 //! ```
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, millis, say, until_signal, yes};
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+};
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::bench::Gallery;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
@@ -49,7 +51,7 @@ pub struct Flips {
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// Counts the outcomes of the flips in one kind of file.
@@ -85,8 +87,8 @@ struct Figures {
 
 pub fn run(arguments: &Flips) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -99,14 +101,14 @@ struct Clinic {
     images: Vec<Id>,
 }
 
-async fn make(standing: &Standing) -> anyhow::Result<Clinic> {
+async fn make(workspace: &Workspace) -> anyhow::Result<Clinic> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let mut options = NetworkOptions::clinic(standing.program.clone(), name, Timers::Lan);
+    let mut options = NetworkOptions::clinic(workspace.program.clone(), name, Timers::Lan);
     // Makes nodes take small snapshots early, and scrub every copy during the run.
     options.settings = ["raft.snapshot_entries=300", "chunks.scrub_interval=5s", "chunks.simulated_media=true"]
         .map(ToOwned::to_owned)
         .to_vec();
-    let network = LocalNetwork::create(&standing.directory, &options).await?;
+    let network = LocalNetwork::create(&workspace.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
     let load = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(4), in_flight_max: 64 };
     let load = Load::start(&cluster, &load).await?;
@@ -127,14 +129,14 @@ async fn make(standing: &Standing) -> anyhow::Result<Clinic> {
     Ok(Clinic { network, cluster, stage, ledger, images })
 }
 
-async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
-    let mut clinic = make(standing).await?;
+    let mut clinic = make(workspace).await?;
     let before = digests(&clinic.network).await?;
     clinic.whole(&before).await?;
     clinic.network.kill_all().await?;
-    let kept = standing.directory.with_extension("kept");
-    copy(&standing.directory.join("nodes"), &kept.join("nodes"))?;
+    let kept = workspace.directory.with_extension("kept");
+    copy(&workspace.directory.join("nodes"), &kept.join("nodes"))?;
     say(&format!(
         "a network of {} nodes, {} writes, {} images, killed and kept",
         3,
@@ -142,37 +144,37 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
         IMAGES
     ));
 
-    let mut chance = Chance::of(arguments.seed, 31);
+    let mut rng = SeededRng::of(arguments.seed, 31);
     let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
     let mut untouched = BTreeMap::new();
     for at in 0..clinic.network.nodes().len() {
-        let said = verify(&clinic, standing, at).await?;
-        let Said::Whole(report) = said else { bail!("a directory that nobody touched: {said:?}") };
+        let said = verify(&clinic, workspace, at).await?;
+        let VerifyVerdict::Whole(report) = said else { bail!("a directory that nobody touched: {said:?}") };
         untouched.insert(at, report);
         restore(&clinic, &kept, at)?;
     }
     for nth in 0..arguments.count {
-        let at = usize::try_from(chance.below(3))?;
-        let Some(flip) = draw(&mut chance, clinic.network.nodes()[at].data_dir())? else {
+        let at = usize::try_from(rng.below(3))?;
+        let Some(flip) = draw(&mut rng, clinic.network.nodes()[at].data_dir())? else {
             bail!("a directory without files")
         };
         flip.make()?;
         let verdicts = figures.stopped.entry(flip.kind.to_owned()).or_default();
         verdicts.flips += 1;
-        match verify(&clinic, standing, at).await? {
-            Said::Whole(report) if report == untouched[&at] => verdicts.same += 1,
+        match verify(&clinic, workspace, at).await? {
+            VerifyVerdict::Whole(report) if report == untouched[&at] => verdicts.same += 1,
             // The damage was truncated like a tail torn by a crash, and reported.
-            Said::Whole(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
-            Said::Whole(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
-            Said::Whole(report) => {
+            VerifyVerdict::Whole(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
+            VerifyVerdict::Whole(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
+            VerifyVerdict::Whole(report) => {
                 verdicts.silent += 1;
                 figures.bad.push(format!("flip {nth}, {flip:?}: {report} and not {}", untouched[&at]));
             }
-            Said::Damage(text) => {
+            VerifyVerdict::Damage(text) => {
                 verdicts.told += 1;
                 figures.refusals.insert(text);
             }
-            Said::Panic(text) => {
+            VerifyVerdict::Panic(text) => {
                 verdicts.panics += 1;
                 figures.bad.push(format!("flip {nth}, {flip:?}: {text}"));
             }
@@ -185,7 +187,7 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
     if arguments.network_every > 0 {
         clinic.network.start_all().await?;
         for nth in 0..arguments.count.div_ceil(arguments.network_every) {
-            flip_on_running_cluster(&mut clinic, &mut chance, nth, &mut figures, standing).await?;
+            flip_on_running_cluster(&mut clinic, &mut rng, nth, &mut figures, workspace).await?;
         }
         clinic.network.stop_all().await?;
     }
@@ -193,25 +195,25 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
     let all = || figures.stopped.values().chain(figures.running.values());
     figures.held = all().all(|verdicts| verdicts.silent + verdicts.panics == 0);
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     Ok(exit(figures.held))
 }
 
 /// Kills one node of the running cluster, flips one bit on its disk, restarts it and records the outcome.
 async fn flip_on_running_cluster(
     clinic: &mut Clinic,
-    chance: &mut Chance,
+    rng: &mut SeededRng,
     nth: u64,
     figures: &mut Figures,
-    standing: &Standing,
+    workspace: &Workspace,
 ) -> anyhow::Result<()> {
-    let at = usize::try_from(chance.below(3))?;
+    let at = usize::try_from(rng.below(3))?;
     clinic.network.kill(at).await?;
     let (data, log) = (clinic.network.nodes()[at].data_dir().to_owned(), clinic.network.nodes()[at].log().to_owned());
-    let aside = standing.directory.with_extension("aside");
+    let aside = workspace.directory.with_extension("aside");
     copy(&data, &aside)?;
     let told_before = fs::read_to_string(&log)?.len();
-    let Some(flip) = draw(chance, &data)? else { bail!("a directory without files") };
+    let Some(flip) = draw(rng, &data)? else { bail!("a directory without files") };
     flip.make()?;
     let started = clinic.network.start(at).await;
     let refused = match started {
@@ -329,7 +331,7 @@ fn kind(place: &Path) -> Option<&'static str> {
 }
 
 /// Picks a random kind of file, then a file of that kind, then a bit in that file.
-fn draw(chance: &mut Chance, data: &Path) -> anyhow::Result<Option<Flip>> {
+fn draw(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<Flip>> {
     let mut kinds: BTreeMap<&'static str, Vec<(PathBuf, u64)>> = BTreeMap::new();
     for path in files(data)? {
         let length = fs::metadata(&path)?.len();
@@ -338,14 +340,14 @@ fn draw(chance: &mut Chance, data: &Path) -> anyhow::Result<Option<Flip>> {
         }
     }
     let names: Vec<_> = kinds.keys().copied().collect();
-    let Some(kind) = chance.one_of(&names).copied() else { return Ok(None) };
-    let Some((path, length)) = kinds.get(kind).and_then(|files| chance.one_of(files)).cloned() else { return Ok(None) };
+    let Some(kind) = rng.one_of(&names).copied() else { return Ok(None) };
+    let Some((path, length)) = kinds.get(kind).and_then(|files| rng.one_of(files)).cloned() else { return Ok(None) };
     // Some files are mostly unwritten space, so four of five flips target only the written part.
     let bytes = fs::read(&path)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).map_or(length, |last| last as u64 + 1);
-    let within = if chance.percent(80) { used } else { length };
-    let byte = chance.below(within);
-    Ok(Some(Flip { kind, path, byte, bit: u32::try_from(chance.below(8))? }))
+    let within = if rng.percent(80) { used } else { length };
+    let byte = rng.below(within);
+    Ok(Some(Flip { kind, path, byte, bit: u32::try_from(rng.below(8))? }))
 }
 
 fn files(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
@@ -386,7 +388,7 @@ fn restore(clinic: &Clinic, kept: &Path, at: usize) -> anyhow::Result<()> {
 
 /// The verdict of `plantaod verify` on a data directory.
 #[derive(Debug)]
-enum Said {
+enum VerifyVerdict {
     /// No damage was found. Holds the report.
     Whole(String),
     /// Damage was found. Holds its description.
@@ -395,26 +397,26 @@ enum Said {
     Panic(String),
 }
 
-async fn verify(clinic: &Clinic, standing: &Standing, at: usize) -> anyhow::Result<Said> {
+async fn verify(clinic: &Clinic, workspace: &Workspace, at: usize) -> anyhow::Result<VerifyVerdict> {
     let node = &clinic.network.nodes()[at];
-    let mut command = tokio::process::Command::new(&standing.program);
+    let mut command = tokio::process::Command::new(&workspace.program);
     command.arg("verify").arg("-o").arg("json").arg("--config").arg(node.config()).kill_on_drop(true);
     let output = tokio::time::timeout(HEALED_MAX, command.output()).await.context("verify does not end")??;
     let (out, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     Ok(match output.status.code() {
         // A panic inside a storage engine is not counted here: `verify` catches it, sets the state aside and reports damage.
-        None | Some(101) => Said::Panic(error.into_owned()),
-        Some(0) => Said::Whole(out.into_owned()),
+        None | Some(101) => VerifyVerdict::Panic(error.into_owned()),
+        Some(0) => VerifyVerdict::Whole(out.into_owned()),
         Some(9) => {
             let report: serde_json::Value = serde_json::from_str(&out).context("a report that is no JSON")?;
             let checks = report["checks"].as_array().cloned().unwrap_or_default();
             let bad = checks.iter().filter(|check| check["ok"] == false);
             let bad: Vec<_> = bad.filter_map(|check| check["found"].as_str()).collect();
             ensure!(!bad.is_empty() && bad.iter().all(|text| !text.is_empty()), "damage that is not named: {out}");
-            Said::Damage(shortened(&bad.join("; ")))
+            VerifyVerdict::Damage(shortened(&bad.join("; ")))
         }
         _ if error.trim().is_empty() => bail!("verify ended with {} and said nothing", output.status),
-        _ => Said::Damage(shortened(&error)),
+        _ => VerifyVerdict::Damage(shortened(&error)),
     })
 }
 
@@ -463,7 +465,11 @@ fn conclude(figures: &Figures) {
         say(bad);
     }
     let count = figures.stopped.values().chain(figures.running.values()).map(|of| of.flips).sum::<u64>();
-    say(&format!("{count} flips in {} s, none silent and no panic: {}", figures.took_ms / 1_000, yes(figures.held)));
+    say(&format!(
+        "{count} flips in {} s, none silent and no panic: {}",
+        figures.took_ms / 1_000,
+        pass_or_fail(figures.held)
+    ));
 }
 
 #[cfg(test)]

@@ -9,9 +9,9 @@
 //! write pays for both, whatever the amount of data. A snapshot reads everything and is rare, so it is measured separately.
 
 use crate::starts::{self, Starts};
-use crate::turns::{self, Place, Side, Turn, ratio, side, word};
+use crate::turns::{self, ClientTarget, RunResult, SystemMedians, ratio, side, word};
 use anyhow::Context;
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_client::bench::{self, BenchKind, BenchOptions, BenchReport};
@@ -68,22 +68,22 @@ pub struct Growth {
     #[arg(long)]
     starts_only: bool,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
 struct Row {
     kind: BenchKind,
-    small: Side,
-    large: Side,
+    small: SystemMedians,
+    large: SystemMedians,
     /// The large cluster's throughput divided by the small cluster's.
     rate_ratio: f64,
 }
 
 /// Write performance of the large cluster during a snapshot.
 #[derive(Debug, Serialize)]
-struct Meanwhile {
-    write: Side,
+struct DuringSnapshot {
+    write: SystemMedians,
     /// The p99 latency during a snapshot, divided by the p99 latency without a snapshot.
     p99_ratio: f64,
 }
@@ -106,7 +106,7 @@ struct Figures {
     clients: u16,
     rows: Vec<Row>,
     /// `None` if no snapshot lasted long enough for a run.
-    during_snapshot: Option<Meanwhile>,
+    during_snapshot: Option<DuringSnapshot>,
     /// The memory of each node of the large cluster.
     memory: BTreeMap<String, Memory>,
     memory_goal_bytes: u64,
@@ -126,29 +126,29 @@ struct StartFigures {
 
 pub fn run(arguments: &Growth) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
+        let workspace = arguments.common.workspace()?;
         match arguments.starts_only {
-            true => until_signal(measure_starts(arguments, &standing)).await,
-            false => until_signal(measure(arguments, &standing)).await,
+            true => until_signal(measure_starts(arguments, &workspace)).await,
+            false => until_signal(measure(arguments, &workspace)).await,
         }
     })
 }
 
-async fn measure_starts(arguments: &Growth, standing: &Standing) -> anyhow::Result<ExitCode> {
-    fs::create_dir_all(&standing.directory)?;
-    let mut large = network(standing, "large").await?;
+async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&workspace.directory)?;
+    let mut large = network(workspace, "large").await?;
     let records = fill(&large, BenchKind::Write, arguments.records).await?;
     let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
     let starts = starts::measure(&mut large).await?;
-    arguments.ground.write(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
+    arguments.common.write(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
     large.stop_all().await?;
     Ok(exit(starts.held))
 }
 
-async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<ExitCode> {
-    fs::create_dir_all(&standing.directory)?;
-    let mut small = network(standing, "small").await?;
-    let mut large = network(standing, "large").await?;
+async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&workspace.directory)?;
+    let mut small = network(workspace, "small").await?;
+    let mut large = network(workspace, "large").await?;
     fill(&small, BenchKind::Write, arguments.records / SMALL_SHARE).await?;
     fill(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
     let records = fill(&large, BenchKind::Write, arguments.records).await?;
@@ -168,7 +168,7 @@ async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<Exit
     let measured = peaks(&large)?;
     let during_snapshot = during_snapshot(arguments, &large, &rows[0].large).await?;
     match &during_snapshot {
-        Some(Meanwhile { write, p99_ratio }) => say(&format!(
+        Some(DuringSnapshot { write, p99_ratio }) => say(&format!(
             "writes while a snapshot is made: {:.0} ops/s, p99 {:.2} ms, {p99_ratio:.2} times the usual",
             write.ops_per_second, write.p99_ms
         )),
@@ -183,16 +183,16 @@ async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<Exit
     let is_small = memory.values().all(|memory| memory.most <= MEMORY_MAX);
     say(&format!(
         "at least {RATE_MIN} of the small network's rates: {}; p99 during a snapshot at most {SNAPSHOT_P99_MAX} times the usual: {}; at most {} MiB meanwhile: {}",
-        yes(is_fast),
-        yes(is_even),
+        pass_or_fail(is_fast),
+        pass_or_fail(is_even),
         MEMORY_MAX >> 20,
-        yes(is_small)
+        pass_or_fail(is_small)
     ));
     small.stop_all().await?;
     let starts = starts::measure(&mut large).await?;
     let held = is_fast && is_even && is_small && starts.held;
     let (clients, memory_goal_bytes) = (arguments.clients, MEMORY_MAX);
-    arguments.ground.write(&Figures {
+    arguments.common.write(&Figures {
         schema_version: 2,
         records,
         bookings,
@@ -208,10 +208,10 @@ async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<Exit
     Ok(exit(held))
 }
 
-async fn network(standing: &Standing, name: &str) -> anyhow::Result<LocalNetwork> {
+async fn network(workspace: &Workspace, name: &str) -> anyhow::Result<LocalNetwork> {
     let cluster = name.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Lan);
-    Ok(LocalNetwork::create(&standing.directory.join(name), &options).await?)
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Lan);
+    Ok(LocalNetwork::create(&workspace.directory.join(name), &options).await?)
 }
 
 /// Runs operations of `kind` until at least `count` succeeded, and returns their number.
@@ -253,7 +253,11 @@ async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
 }
 
 /// Writes until a snapshot starts, then repeats the write benchmark while the snapshot lasts.
-async fn during_snapshot(arguments: &Growth, large: &LocalNetwork, usual: &Side) -> anyhow::Result<Option<Meanwhile>> {
+async fn during_snapshot(
+    arguments: &Growth,
+    large: &LocalNetwork,
+    usual: &SystemMedians,
+) -> anyhow::Result<Option<DuringSnapshot>> {
     let mut written = 0;
     while !makes_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
         written += work(large, BenchKind::Write, 2).await?.ops;
@@ -261,11 +265,11 @@ async fn during_snapshot(arguments: &Growth, large: &LocalNetwork, usual: &Side)
     let (duration, clients) = (Duration::from_secs(arguments.seconds), usize::from(arguments.clients));
     let mut taken = Vec::new();
     while makes_snapshot(large) && taken.len() < usize::from(arguments.runs) {
-        let (turn, _) = turns::ours(large, Place::All, BenchKind::Write, clients, duration).await?;
+        let (turn, _) = turns::ours(large, ClientTarget::All, BenchKind::Write, clients, duration).await?;
         taken.push(turn);
     }
     let write = side(&taken, duration);
-    Ok((!taken.is_empty()).then(|| Meanwhile { write, p99_ratio: write.p99_ms / usual.p99_ms }))
+    Ok((!taken.is_empty()).then(|| DuringSnapshot { write, p99_ratio: write.p99_ms / usual.p99_ms }))
 }
 
 /// Returns each node's peak resident bytes since the previous call.
@@ -297,12 +301,12 @@ async fn compare(arguments: &Growth, networks: [&LocalNetwork; 2]) -> anyhow::Re
         for (kind, taken) in KINDS.into_iter().zip(&mut taken) {
             for at in [round % 2, (round + 1) % 2] {
                 quiet(networks).await?;
-                let (turn, _) = turns::ours(networks[at], Place::All, kind, clients, duration).await?;
+                let (turn, _) = turns::ours(networks[at], ClientTarget::All, kind, clients, duration).await?;
                 taken[at].push(turn);
             }
         }
     }
-    let row = |(kind, [small, large]): (BenchKind, [Vec<Turn>; 2])| {
+    let row = |(kind, [small, large]): (BenchKind, [Vec<RunResult>; 2])| {
         let (small, large) = (side(&small, duration), side(&large, duration));
         Row { kind, small, large, rate_ratio: ratio(&large, &small) }
     };
@@ -310,7 +314,7 @@ async fn compare(arguments: &Growth, networks: [&LocalNetwork; 2]) -> anyhow::Re
 }
 
 fn line(row: &Row) -> String {
-    let side = |side: &Side| {
+    let side = |side: &SystemMedians| {
         format!("{:>8.0} {:>8.2} {:>11.2}", side.ops_per_second, side.p99_ms, side.server_cpu_seconds_per_1000)
     };
     format!("{:<6}  {}   {} {:>7.2}", word(row.kind), side(&row.small), side(&row.large), row.rate_ratio)

@@ -2,7 +2,9 @@
 //! each node's peak resident memory.
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, beside, bytes, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, bytes, exit, find_program, millis, pass_or_fail, say, until_signal,
+};
 use plantao_chaos_common::operator::{Operator, resident_peak};
 use plantao_client::bench::Gallery;
 use plantao_client::images::{FileSource, ImageSource, digest};
@@ -35,7 +37,7 @@ pub struct LargeImage {
     #[arg(long, value_name = "FILE")]
     cli: Option<PathBuf>,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
@@ -59,23 +61,23 @@ pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
         if arguments.bytes < PIECE as u64 || arguments.bytes > plantao_client::images::IMAGE_BYTES_MAX {
             bail!("--bytes is from 1MiB to 2GiB");
         }
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &LargeImage, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let program = beside(arguments.cli.as_deref(), "plantao", "--cli")?;
+async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
     let stage = Stage::prepare(&cluster, Work::Ordinary).await?;
     let patient = *stage.patients().first().context("a stage without patients")?;
     let consent = Gallery::prepare(&cluster, stage.unit(), patient, SMALL).await?.consent();
     let before = peaks(&network)?;
 
-    let (sent, received) = (standing.directory.join("sent.dcm"), standing.directory.join("received"));
+    let (sent, received) = (workspace.directory.join("sent.dcm"), workspace.directory.join("received"));
     make(&sent, arguments.bytes).with_context(|| format!("cannot make {}", sent.display()))?;
     std::fs::create_dir(&received)?;
     let operator = Operator::of(&network, &program);
@@ -104,7 +106,7 @@ async fn measure(arguments: &LargeImage, standing: &Standing) -> anyhow::Result<
         memory_goal_bytes: MEMORY_MAX,
     };
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -151,10 +153,10 @@ fn conclude(figures: &Figures) {
         figures.get_ms as f64 / 1e3,
         figures.get_mb_per_second
     ));
-    say(&format!("the same SHA-256: {}", yes(figures.same_sha256)));
+    say(&format!("the same SHA-256: {}", pass_or_fail(figures.same_sha256)));
     for (node, peak) in &figures.resident_peak_bytes {
         let before = figures.resident_before_bytes.get(node).copied().unwrap_or(0) >> 20;
-        let holds = yes(*peak <= figures.memory_goal_bytes);
+        let holds = pass_or_fail(*peak <= figures.memory_goal_bytes);
         say(&format!(
             "{node}: {} MiB resident at most, {before} before (at most {}: {holds})",
             peak >> 20,

@@ -4,7 +4,8 @@
 
 use anyhow::{Context, bail};
 use plantao_chaos_common::ground::{
-    CommandRun, Ground, Standing, beside, bytes, exit, median_and_worst, millis, say, until_signal, yes,
+    CommandRun, CommonOptions, Workspace, bytes, exit, find_program, median_and_worst, millis, pass_or_fail, say,
+    until_signal,
 };
 use plantao_chaos_common::operator::{Operator, read_bytes, resident_peak};
 use plantao_client::bench::Gallery;
@@ -59,7 +60,7 @@ pub struct ManyChunks {
     #[arg(long, value_name = "FILE")]
     cli: Option<PathBuf>,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
@@ -104,24 +105,24 @@ pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
         if !(140..=1 << 20).contains(&arguments.bytes) {
             bail!("--bytes is from 140 to 1MiB: an image is to be one chunk");
         }
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &ManyChunks, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let program = beside(arguments.cli.as_deref(), "plantao", "--cli")?;
+async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let simulated = || "chunks.simulated_media=true".to_owned();
-    let mut network = if LocalNetwork::exists(&standing.directory) {
-        let mut network = LocalNetwork::open(&standing.directory, standing.program.clone(), vec![simulated()])?;
+    let mut network = if LocalNetwork::exists(&workspace.directory) {
+        let mut network = LocalNetwork::open(&workspace.directory, workspace.program.clone(), vec![simulated()])?;
         network.start_all().await?;
         network.settle().await?;
         network
     } else {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
+        let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
         let options = NetworkOptions { settings: vec![simulated()], ..options };
-        LocalNetwork::create(&standing.directory, &options).await?
+        LocalNetwork::create(&workspace.directory, &options).await?
     };
     let connections = usize::try_from(arguments.clients)?.div_ceil(8);
     let cluster = network.connect(&ConnectOptions { connections, ..ConnectOptions::default() })?;
@@ -164,13 +165,13 @@ async fn measure(arguments: &ManyChunks, standing: &Standing) -> anyhow::Result<
         status_ms.push(millis(operator.done(&["-o", "json", "status"]).await?.took));
     }
     for _ in 0..PROOFS {
-        let told = operator.run(&["compliance", "321"]).await?;
+        let output = operator.run(&["compliance", "321"]).await?;
         if proof_ms.is_empty() {
-            say(told.stdout.trim_end());
-            say(told.stderr.trim_end());
+            say(output.stdout.trim_end());
+            say(output.stderr.trim_end());
         }
-        proof_ms.push(millis(told.took));
-        proof_codes.push(told.code);
+        proof_ms.push(millis(output.took));
+        proof_codes.push(output.code);
     }
     let mut nodes = BTreeMap::new();
     let of_nodes = network.nodes().iter().zip(scrub).zip(while_storing).zip(starts);
@@ -203,7 +204,7 @@ async fn measure(arguments: &ManyChunks, standing: &Standing) -> anyhow::Result<
         held: false,
     };
     figures.held = conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -278,7 +279,7 @@ fn conclude(figures: &Figures) -> bool {
     let mut held = true;
     let mut goal = |line: String, holds: bool| {
         held &= holds;
-        say(&format!("{line}: {}", yes(holds)));
+        say(&format!("{line}: {}", pass_or_fail(holds)));
     };
     let (median, worst) = median_and_worst(figures.status_ms.iter().copied());
     let line = format!("plantao status: median {median} ms, worst {worst} ms (below {})", figures.status_goal_ms);

@@ -9,7 +9,9 @@
 //! the root key is checked for all acknowledged writes.
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, beside, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, find_program, millis, pass_or_fail, say, until_signal,
+};
 use plantao_chaos_common::operator::Operator;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_network::checks::{AcknowledgedReport, OverlapReport, look_for, overlaps};
@@ -51,7 +53,7 @@ pub struct Nine {
     #[arg(long, value_name = "FILE")]
     tool: Option<std::path::PathBuf>,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// One membership change, and the node that was killed during it.
@@ -67,7 +69,7 @@ struct Step {
 
 /// The results of checking every running node for the acknowledged writes.
 #[derive(Debug, Serialize)]
-struct Found {
+struct NodeChecks {
     nodes: usize,
     voters: usize,
     acknowledged: BTreeMap<String, AcknowledgedReport>,
@@ -79,8 +81,8 @@ struct Figures {
     schema_version: u32,
     timers: &'static str,
     steps: Vec<Step>,
-    at_nine: Found,
-    at_three: Found,
+    at_nine: NodeChecks,
+    at_three: NodeChecks,
     acknowledged: u64,
     refused: u64,
     undecided: u64,
@@ -96,16 +98,16 @@ struct Figures {
 
 pub fn run(arguments: &Nine) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Nine, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let tool = beside(arguments.tool.as_deref(), "plantao", "--tool")?;
+async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let tool = find_program(arguments.tool.as_deref(), "plantao", "--tool")?;
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
-    let network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
+    let network = LocalNetwork::create(&workspace.directory, &options).await?;
     let every = Duration::from_millis(arguments.every);
     let options = LoadOptions { work: Work::Contended, every, in_flight_max: 512 };
     let load = Load::start(&network.connect(&ConnectOptions::default())?, &options).await?;
@@ -144,7 +146,7 @@ async fn measure(arguments: &Nine, standing: &Standing) -> anyhow::Result<ExitCo
         terms_with_two_leaders: two,
     };
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     Ok(exit(figures.held))
 }
 
@@ -159,7 +161,7 @@ struct ResizeRun {
 }
 
 impl ResizeRun {
-    async fn grow(&mut self) -> anyhow::Result<Found> {
+    async fn grow(&mut self) -> anyhow::Result<NodeChecks> {
         for name in &NAMES[VOTERS_FIRST..] {
             self.join(name).await?;
         }
@@ -187,7 +189,7 @@ impl ResizeRun {
         let begun = self.begin().await?;
         let spec = NodeSpec { voter: false, prefer_leader: false, ..NodeSpec::unit(name) };
         let at = self.network.place(spec)?;
-        let token = self.patiently(&["member", "add", "--yes", "-o", "json"]).await?;
+        let token = self.run_with_retries(&["member", "add", "--yes", "-o", "json"]).await?;
         let token: Value = serde_json::from_str(&token)?;
         let token = token["join_token"]["token"].as_str().context("`member add` printed no token")?.to_owned();
         self.network.join(at, &token).await?;
@@ -276,7 +278,7 @@ impl ResizeRun {
     }
 
     /// Runs the CLI, and retries while it reports a temporary failure.
-    async fn patiently(&self, arguments: &[&str]) -> anyhow::Result<String> {
+    async fn run_with_retries(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let deadline = Instant::now() + STEP_MAX;
         loop {
             let told = self.operator.run(arguments).await?;
@@ -333,7 +335,7 @@ async fn quiet(load: &Load) -> anyhow::Result<Ledger> {
     bail!("writes are answered though none begins")
 }
 
-async fn found(network: &LocalNetwork, stage: &Stage, ledger: &Ledger, voters: usize) -> anyhow::Result<Found> {
+async fn found(network: &LocalNetwork, stage: &Stage, ledger: &Ledger, voters: usize) -> anyhow::Result<NodeChecks> {
     let cluster = network.connect(&ConnectOptions::default())?;
     let mut acknowledged = BTreeMap::new();
     let running: Vec<_> = network.nodes().iter().filter(|node| node.pid().is_some()).collect();
@@ -344,10 +346,10 @@ async fn found(network: &LocalNetwork, stage: &Stage, ledger: &Ledger, voters: u
     let digests = network.digests().await?;
     let digests_equal = digests.len() == running.len()
         && digests.windows(2).all(|pair| (&pair[0].content, &pair[0].chain) == (&pair[1].content, &pair[1].chain));
-    Ok(Found { nodes: running.len(), voters, acknowledged, digests_equal })
+    Ok(NodeChecks { nodes: running.len(), voters, acknowledged, digests_equal })
 }
 
-impl Found {
+impl NodeChecks {
     fn holds(&self) -> bool {
         self.digests_equal && !self.acknowledged.is_empty() && self.acknowledged.values().all(AcknowledgedReport::holds)
     }
@@ -432,7 +434,7 @@ fn conclude(figures: &Figures) {
             of(|one| one.missing),
             of(|one| one.different),
             of(|one| one.unexpected),
-            yes(found.holds()),
+            pass_or_fail(found.holds()),
         ));
     }
     let first = figures.first_failure.as_deref().map(|first| format!(", first: {first}")).unwrap_or_default();
@@ -444,12 +446,12 @@ fn conclude(figures: &Figures) {
     say(&format!(
         "nobody booked twice in {} bookings: {}",
         figures.overlaps.appointments,
-        yes(figures.overlaps.holds())
+        pass_or_fail(figures.overlaps.holds())
     ));
     say(&format!(
         "never two leaders in one of {} terms: {}",
         figures.terms,
-        yes(figures.terms_with_two_leaders.is_empty())
+        pass_or_fail(figures.terms_with_two_leaders.is_empty())
     ));
 }
 

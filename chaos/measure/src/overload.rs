@@ -10,8 +10,10 @@ mod hostile;
 
 use anyhow::Context;
 use hostile::Door;
-use plantao_chaos_common::aftermath::Aftermath;
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::aftermath::FinalChecks;
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+};
 use plantao_client::bench::{self, BenchKind, BenchOptions, Gallery};
 use plantao_client::services::LOCAL;
 use plantao_client::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
@@ -62,13 +64,13 @@ pub struct Overload {
     #[arg(long, value_name = "S", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The kind of overload that a phase adds to the ordinary load.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Burden {
+enum OverloadKind {
     Nothing,
     Programs,
     Silent,
@@ -78,7 +80,7 @@ enum Burden {
     EmptyFrames,
 }
 
-impl Burden {
+impl OverloadKind {
     const ALL: [Self; 7] =
         [Self::Nothing, Self::Programs, Self::Silent, Self::Idle, Self::SlowReaders, Self::Resets, Self::EmptyFrames];
 
@@ -98,7 +100,7 @@ impl Burden {
 /// The results of one kind of overload.
 #[derive(Debug, Serialize)]
 struct Phase {
-    burden: Burden,
+    burden: OverloadKind,
     /// The writes, connections, calls or frames that the overload achieved.
     made: u64,
     /// The requests and connections of the overload that the node deferred, rejected or closed.
@@ -120,21 +122,21 @@ struct Figures {
     phases: Vec<Phase>,
     memory_max_bytes: u64,
     #[serde(flatten)]
-    aftermath: Aftermath,
+    aftermath: FinalChecks,
     held: bool,
 }
 
 pub fn run(arguments: &Overload) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Overload, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
     let stage = load.stage();
@@ -143,13 +145,13 @@ async fn measure(arguments: &Overload, standing: &Standing) -> anyhow::Result<Ex
     say(&format!("phases of {} s, wan timers; all of it comes to the leader's public port", arguments.seconds));
     say("on top of the ordinary load                         made  turned away  acknowledged  longest silence  MiB");
     let mut phases = Vec::new();
-    for burden in Burden::ALL {
+    for burden in OverloadKind::ALL {
         let phase = phase(&network, &load, burden, image, Duration::from_secs(arguments.seconds)).await?;
         say(&line(&phase));
         phases.push(phase);
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = Aftermath::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
@@ -159,8 +161,8 @@ async fn measure(arguments: &Overload, standing: &Standing) -> anyhow::Result<Ex
         aftermath,
     };
     figures.aftermath.say();
-    say(&format!("it led on, writes went on, within {} MiB: {}", MEMORY_MAX >> 20, yes(figures.held)));
-    arguments.ground.write(&figures)?;
+    say(&format!("it led on, writes went on, within {} MiB: {}", MEMORY_MAX >> 20, pass_or_fail(figures.held)));
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -180,7 +182,7 @@ async fn lead(network: &LocalNetwork, cluster: &Cluster) -> anyhow::Result<Lead>
 async fn phase(
     network: &LocalNetwork,
     load: &Load,
-    burden: Burden,
+    burden: OverloadKind,
     image: Id,
     length: Duration,
 ) -> anyhow::Result<Phase> {
@@ -190,7 +192,7 @@ async fn phase(
     let began = Instant::now();
     let mut resident_bytes = BTreeMap::new();
     let mut looks = tokio::time::interval(LOOK_EVERY);
-    let mut pressing = Box::pin(press(network, before.at, burden, image, began + length));
+    let mut pressing = Box::pin(apply_overload(network, before.at, burden, image, began + length));
     let pressed = loop {
         tokio::select! {
             pressed = &mut pressing => break pressed?,
@@ -231,7 +233,7 @@ fn most(network: &LocalNetwork, seen: &mut BTreeMap<String, u64>) {
 
 /// How much of an overload the node accepted and rejected.
 #[derive(Clone, Copy, Debug, Default)]
-struct Pressed {
+struct OverloadCounts {
     made: u64,
     turned_away: u64,
 }
@@ -251,19 +253,19 @@ impl Counts {
 }
 
 /// Applies `burden` to the leader until `until`.
-async fn press(
+async fn apply_overload(
     network: &LocalNetwork,
     leader: usize,
-    burden: Burden,
+    burden: OverloadKind,
     image: Id,
     until: Instant,
-) -> anyhow::Result<Pressed> {
+) -> anyhow::Result<OverloadCounts> {
     let length = until.saturating_duration_since(Instant::now());
-    if burden == Burden::Nothing {
+    if burden == OverloadKind::Nothing {
         tokio::time::sleep(length).await;
-        return Ok(Pressed::default());
+        return Ok(OverloadCounts::default());
     }
-    if burden == Burden::Programs {
+    if burden == OverloadKind::Programs {
         return programs(network, leader, length).await;
     }
     let context = network.context("sistema");
@@ -275,19 +277,19 @@ async fn press(
     let mut callers = JoinSet::new();
     let gates = Arc::new(tokio::sync::Semaphore::new(IDLE_AT_ONCE));
     let callers_of = match burden {
-        Burden::Silent => SILENT,
-        Burden::Idle => IDLE,
-        Burden::SlowReaders => READERS,
+        OverloadKind::Silent => SILENT,
+        OverloadKind::Idle => IDLE,
+        OverloadKind::SlowReaders => READERS,
         _ => ABUSIVE_CLIENTS,
     };
     for _ in 0..callers_of {
         let (door, counts, gates) = (door.clone(), Arc::clone(&counts), Arc::clone(&gates));
         callers.spawn(async move {
             match burden {
-                Burden::Silent => silent(&door, &counts).await,
-                Burden::Idle => idle(&door, &counts, &gates).await,
-                Burden::SlowReaders => slow_reader(&door, &counts, image).await,
-                Burden::Resets => resets(&door, &counts).await,
+                OverloadKind::Silent => silent(&door, &counts).await,
+                OverloadKind::Idle => idle(&door, &counts, &gates).await,
+                OverloadKind::SlowReaders => slow_reader(&door, &counts, image).await,
+                OverloadKind::Resets => resets(&door, &counts).await,
                 _ => empty_frames(&door, &counts).await,
             }
         });
@@ -295,10 +297,13 @@ async fn press(
     tokio::time::sleep_until(until.into()).await;
     // Aborting the tasks also closes their connections.
     callers.shutdown().await;
-    Ok(Pressed { made: counts.made.load(Ordering::Relaxed), turned_away: counts.turned_away.load(Ordering::Relaxed) })
+    Ok(OverloadCounts {
+        made: counts.made.load(Ordering::Relaxed),
+        turned_away: counts.turned_away.load(Ordering::Relaxed),
+    })
 }
 
-async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> anyhow::Result<Pressed> {
+async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
     let options = BenchOptions {
         clients: PROGRAMS,
         duration,
@@ -310,7 +315,7 @@ async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> 
     let cluster = network.connect(&connect)?;
     let address = network.nodes().get(leader).context("no leader")?.public();
     let report = bench::run(&cluster.only(&address).unwrap_or(cluster), &options).await?;
-    Ok(Pressed { made: report.ops, turned_away: report.errors })
+    Ok(OverloadCounts { made: report.ops, turned_away: report.errors })
 }
 
 /// Connects, sends nothing, and reconnects after the node closes the connection.

@@ -5,11 +5,13 @@
 //! With `--lie`, every disk fakes its syncs. That run must fail, which shows that the checks detect lost writes.
 
 use anyhow::Context;
-use plantao_chaos_common::aftermath::{self, Aftermath};
+use plantao_chaos_common::aftermath::{self, FinalChecks};
 use plantao_chaos_common::disks::{LossyDisk, lacks};
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, median_and_worst, millis, say, until_signal};
-use plantao_chaos_common::seed::Chance;
-use plantao_chaos_common::wires::Cannot;
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, median_and_worst, millis, say, until_signal,
+};
+use plantao_chaos_common::seed::SeededRng;
+use plantao_chaos_common::wires::SetupError;
 use plantao_client::ConnectOptions;
 use plantao_node_data::archive::{Loss, Secret, Sources, replay, scratch_state};
 use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
@@ -58,7 +60,7 @@ pub struct Power {
     #[arg(long)]
     lie: bool,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -76,7 +78,7 @@ struct Figures {
     /// How often each node distrusted its own rows at a start. Replaying the log restores the rows, but takes time.
     set_aside: BTreeMap<String, u64>,
     #[serde(flatten)]
-    aftermath: Aftermath,
+    aftermath: FinalChecks,
     /// Why a node did not start after a cut.
     not_started: Option<String>,
     /// Why a node's archive does not rebuild the rows.
@@ -87,8 +89,8 @@ struct Figures {
 
 pub fn run(arguments: &Power) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -99,15 +101,17 @@ struct Clinic {
 }
 
 impl Clinic {
-    async fn make(arguments: &Power, standing: &Standing) -> anyhow::Result<Self> {
+    async fn make(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Self> {
         if let Some(lack) = lacks() {
-            return Err(Cannot::Refused { command: "chaos power".to_owned(), said: format!("it needs {lack}") }.into());
+            return Err(
+                SetupError::Refused { command: "chaos power".to_owned(), said: format!("it needs {lack}") }.into()
+            );
         }
         let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let mut options = NetworkOptions::clinic(standing.program.clone(), name, arguments.timers);
+        let mut options = NetworkOptions::clinic(workspace.program.clone(), name, arguments.timers);
         // Makes snapshots and archive runs small and frequent, so that cuts interrupt them too.
         options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
-        let network = LocalNetwork::begin(&standing.directory, &options)?;
+        let network = LocalNetwork::begin(&workspace.directory, &options)?;
         let mut clinic = Self { network, disks: Vec::new() };
         for spec in options.nodes {
             let at = clinic.network.place(spec)?;
@@ -127,12 +131,12 @@ impl Clinic {
     async fn cut(
         &mut self,
         arguments: &Power,
-        chance: &mut Chance,
+        rng: &mut SeededRng,
         unsynced: &mut BTreeMap<String, u64>,
     ) -> anyhow::Result<()> {
         self.network.kill_all().await?;
         for disk in &mut self.disks {
-            let keep = match chance.below(3) {
+            let keep = match rng.below(3) {
                 _ if arguments.lie => "nothing",
                 0 => "nothing",
                 1 => "first",
@@ -158,9 +162,9 @@ impl Clinic {
     }
 }
 
-async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
-    let mut clinic = Clinic::make(arguments, standing).await?;
+    let mut clinic = Clinic::make(arguments, workspace).await?;
     let cluster = clinic.network.connect(&ConnectOptions::default())?;
     let load =
         LoadOptions { work: Work::Contended, every: Duration::from_millis(arguments.every_ms), in_flight_max: 64 };
@@ -173,15 +177,15 @@ async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitC
         if lie { ", disks that lie" } else { "" }
     ));
     let mut figures = Figures { schema_version: 1, seed, lie, ..Figures::default() };
-    let mut chance = Chance::of(seed, 0x00_90_3e_12);
+    let mut rng = SeededRng::of(seed, 0x00_90_3e_12);
     let (mut restarts, mut firsts) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
         if lie {
             clinic.disks.iter_mut().try_for_each(|disk| disk.order("lie").map(drop))?;
         }
         load.acknowledged_after(Instant::now(), FLOWING).await?;
-        tokio::time::sleep(chance.between(Duration::ZERO, LONGER_MAX)).await;
-        clinic.cut(arguments, &mut chance, &mut figures.unsynced).await?;
+        tokio::time::sleep(rng.between(Duration::ZERO, LONGER_MAX)).await;
+        clinic.cut(arguments, &mut rng, &mut figures.unsynced).await?;
         figures.cuts += 1;
         match clinic.network.start_all().await {
             Ok(took) => restarts.extend(took.into_iter().max().map(millis)),
@@ -216,12 +220,12 @@ async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitC
         (median_and_worst(restarts.into_iter()), median_and_worst(firsts.into_iter()));
     if figures.not_started.is_none() {
         let (stage, ledger) = load.stop().await?;
-        figures.aftermath = Aftermath::of(&clinic.network, &cluster, &stage, ledger).await?;
+        figures.aftermath = FinalChecks::of(&clinic.network, &cluster, &stage, ledger).await?;
         let index = clinic.network.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
         clinic.network.stop_all().await?;
         for node in clinic.network.nodes() {
             let (data, paper) = (node.data_dir().to_owned(), clinic.network.recovery_file());
-            let scratch = standing.directory.join(format!("replay-{}", node.name()));
+            let scratch = workspace.directory.join(format!("replay-{}", node.name()));
             let replayed = tokio::task::spawn_blocking(move || replay_archive(&data, &paper, &scratch, index)).await?;
             figures.archive_faults.extend(replayed.err().map(|error| format!("{}: {error:#}", node.name())));
         }
@@ -230,7 +234,7 @@ async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitC
     figures.took_ms = millis(begun.elapsed());
     figures.held = figures.not_started.is_none() && figures.aftermath.holds() && figures.archive_faults.is_empty();
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     Ok(exit(figures.held))
 }
 

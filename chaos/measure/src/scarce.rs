@@ -10,8 +10,10 @@ pub use crate::group::NoGroups;
 
 use crate::group::Group;
 use anyhow::Context;
-use plantao_chaos_common::aftermath::Aftermath;
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::aftermath::FinalChecks;
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+};
 use plantao_client::ConnectOptions;
 use plantao_client::bench::{self, BenchKind, BenchOptions};
 use plantao_node_local::local_network::load::{Load, LoadOptions};
@@ -47,7 +49,7 @@ pub struct Scarce {
     #[arg(long, value_name = "S", default_value_t = 15, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The resource that runs out.
@@ -97,23 +99,23 @@ struct Figures {
     seconds: u64,
     phases: Vec<Phase>,
     #[serde(flatten)]
-    aftermath: Aftermath,
+    aftermath: FinalChecks,
     held: bool,
 }
 
 pub fn run(arguments: &Scarce) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Scarce, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     // Fails early, before a cluster is created, if control groups are unavailable.
     drop((Group::for_threads()?, Group::for_memory("scarce")?));
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
     say(&format!("phases of {} s, wan timers", arguments.seconds));
@@ -127,7 +129,7 @@ async fn measure(arguments: &Scarce, standing: &Standing) -> anyhow::Result<Exit
         }
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = Aftermath::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
@@ -136,8 +138,8 @@ async fn measure(arguments: &Scarce, standing: &Standing) -> anyhow::Result<Exit
         aftermath,
     };
     figures.aftermath.say();
-    say(&format!("the others went on, and it came back by itself: {}", yes(figures.held)));
-    arguments.ground.write(&figures)?;
+    say(&format!("the others went on, and it came back by itself: {}", pass_or_fail(figures.held)));
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }
@@ -159,7 +161,7 @@ async fn phase(
     let told_before = fs::metadata(&log)?.len();
     let began = Instant::now();
     let squeeze = ResourceLimit::begin(shortage, pid)?;
-    let mut wanting = want(network, node)?;
+    let mut wanting = start_load(network, node)?;
     let mut fallen = Vec::new();
     while began.elapsed() < length {
         tokio::time::sleep(LOOK_EVERY).await;
@@ -193,7 +195,7 @@ async fn phase(
 }
 
 /// Starts clients that load the node, so that it needs more resources.
-fn want(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
+fn start_load(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
     let mut wanting = JoinSet::new();
     for _ in 0..CALLERS {
         let address = node.public();

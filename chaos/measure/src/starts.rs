@@ -2,7 +2,7 @@
 //! node verifies every row, but it votes, accepts entries and forwards requests before the verification ends.
 
 use anyhow::Context;
-use plantao_chaos_common::ground::{millis, say, yes};
+use plantao_chaos_common::ground::{millis, pass_or_fail, say};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_network::LocalNetwork;
@@ -58,7 +58,7 @@ pub(crate) async fn measure(network: &mut LocalNetwork) -> anyhow::Result<Starts
     let held = one.write_ms <= millis(WRITE_TIME_MAX);
     say(&format!("one node starts: a write after {} ms, ready after {} ms", one.write_ms, one.ready_ms));
     say(&format!("all nodes start: a write after {} ms, ready after {} ms", all.write_ms, all.ready_ms));
-    say(&format!("a write through one that starts within {WRITE_TIME_MAX:?}: {}", yes(held)));
+    say(&format!("a write through one that starts within {WRITE_TIME_MAX:?}: {}", pass_or_fail(held)));
     Ok(Starts { one, all, write_max_ms: millis(WRITE_TIME_MAX), held })
 }
 

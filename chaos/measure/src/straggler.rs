@@ -6,7 +6,9 @@
 //! ```
 
 use anyhow::Context;
-use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::ground::{
+    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+};
 use plantao_client::ConnectOptions;
 use plantao_client::bench::{self, BenchKind, BenchOptions};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
@@ -38,7 +40,7 @@ pub struct Straggler {
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     entries: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The disk usage of a node, in bytes.
@@ -84,15 +86,15 @@ struct Figures {
 
 pub fn run(arguments: &Straggler) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Straggler, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(standing.program.clone(), name, Timers::Wan);
-    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let options = NetworkOptions::clinic(workspace.program.clone(), name, Timers::Wan);
+    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
     let away =
         network.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;
     let begun_at = committed(&network).await?;
@@ -160,10 +162,10 @@ async fn measure(arguments: &Straggler, standing: &Standing) -> anyhow::Result<E
         figures.start_ms,
         figures.catch_up_ms as f64 / 1e3,
         figures.writes_meanwhile,
-        yes(figures.digests_equal),
-        yes(figures.held)
+        pass_or_fail(figures.digests_equal),
+        pass_or_fail(figures.held)
     ));
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     network.stop_all().await?;
     Ok(exit(figures.held))
 }

@@ -12,9 +12,10 @@
 
 use anyhow::{Context, bail};
 use plantao_chaos_common::ground::{
-    CommandRun, Ground, Standing, bytes, exit, median_and_worst, micros, millis, percentile, say, until_signal, yes,
+    CommandRun, CommonOptions, Workspace, bytes, exit, median_and_worst, micros, millis, pass_or_fail, percentile, say,
+    until_signal,
 };
-use plantao_chaos_common::wires::{Line, Wires};
+use plantao_chaos_common::wires::{Line, VirtualNetwork};
 use plantao_client::bench::Gallery;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_network::load::{Acknowledged, Ledger, Load, LoadOptions, Object, Stage, Work};
@@ -78,7 +79,7 @@ pub struct ThinLine {
     #[arg(long, value_name = "N", default_value_t = 80, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     writes: u32,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 /// The results of one run on one cluster.
@@ -127,23 +128,23 @@ struct Figures {
     held: bool,
 }
 
-/// A cluster and its virtual network. The cluster drops first, because its processes run in the namespaces of `Wires`.
+/// A cluster and its virtual network. The cluster drops first, because its processes run in the namespaces of `VirtualNetwork`.
 struct Site {
     network: LocalNetwork,
     cluster: Cluster,
-    _wires: Wires,
+    _wires: VirtualNetwork,
 }
 
 pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<ExitCode> {
-    let mut without = Site::make(arguments, standing, 0, "without").await?;
-    let mut with = Site::make(arguments, standing, 1, "with").await?;
+async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut without = Site::make(arguments, workspace, 0, "without").await?;
+    let mut with = Site::make(arguments, workspace, 1, "with").await?;
     // Adds the most that the link can transfer during all runs, so that the last run still has the full backlog.
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
     let stored = with.fill(arguments.backlog + whole.as_secs() * 125_000).await?;
@@ -164,7 +165,7 @@ async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<Ex
     }
     let figures = Figures::of(arguments, runs);
     conclude(&figures);
-    arguments.ground.write(&figures)?;
+    arguments.common.write(&figures)?;
     with.network.stop_all().await?;
     without.network.stop_all().await?;
     Ok(exit(figures.held))
@@ -185,13 +186,13 @@ async fn alternate_load(a: &Load, b: &Load, each: Duration) {
 }
 
 impl Site {
-    async fn make(arguments: &ThinLine, standing: &Standing, nth: u8, name: &str) -> anyhow::Result<Self> {
+    async fn make(arguments: &ThinLine, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
         let line =
             Line { rate: arguments.rate.clone(), burst: arguments.burst.clone(), latency: arguments.latency.clone() };
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
-        let wires = Wires::lay(nth, 3, Some(&line))?;
-        let mut network = LocalNetwork::begin(&standing.directory.join(name), &options)?;
+        let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+        let wires = VirtualNetwork::create(nth, 3, Some(&line))?;
+        let mut network = LocalNetwork::begin(&workspace.directory.join(name), &options)?;
         for (at, spec) in options.nodes.into_iter().enumerate() {
             network.prepare(spec, wires.endpoints(at))?;
             network.start_through(at, wires.words(at))?;
@@ -322,11 +323,11 @@ fn failed(ledger: &Ledger) -> u64 {
 }
 
 /// The off-site node's applied indexes, each with the time when it was first seen, in increasing order.
-type Seen = Vec<(Instant, u64)>;
+type AppliedSamples = Vec<(Instant, u64)>;
 
 /// Polls the off-site node for its applied index.
 struct Applied {
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<AppliedSamples>>,
     asking: JoinHandle<()>,
 }
 
@@ -338,7 +339,7 @@ impl Drop for Applied {
 
 impl Applied {
     fn watch(node: AdminNode) -> Self {
-        let seen: Arc<Mutex<Seen>> = Arc::default();
+        let seen: Arc<Mutex<AppliedSamples>> = Arc::default();
         let into = Arc::clone(&seen);
         let asking = tokio::spawn(async move {
             let mut ticks = tokio::time::interval(LOOK_EVERY);
@@ -369,13 +370,13 @@ impl Applied {
         }
     }
 
-    fn stop(self) -> Seen {
+    fn stop(self) -> AppliedSamples {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
 /// Returns the time from a write's acknowledgement until a poll showed it applied, or [`LAG_WAIT_MAX`] if none did.
-fn lag(seen: &Seen, index: u64, acknowledged: Instant) -> Duration {
+fn lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
     let at = seen.partition_point(|(_, applied)| *applied < index);
     seen.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
 }
@@ -450,7 +451,7 @@ fn conclude(figures: &Figures) {
         ms(figures.p99_with_us),
         figures.change_percent,
         figures.change_max_percent,
-        yes(figures.change_percent < figures.change_max_percent),
+        pass_or_fail(figures.change_percent < figures.change_max_percent),
     ));
     let spread = figures.spread_without_percent;
     let hint = if spread > CHANGE_MAX_PERCENT && figures.change_percent >= CHANGE_MAX_PERCENT {
@@ -463,9 +464,9 @@ fn conclude(figures: &Figures) {
         "acknowledged writes on the off-site node, with a backlog: after {} ms at the latest (at most {}: {})",
         figures.lag_max_ms,
         figures.lag_goal_ms,
-        yes(figures.lag_max_ms <= figures.lag_goal_ms)
+        pass_or_fail(figures.lag_max_ms <= figures.lag_goal_ms)
     ));
-    say(&format!("images waited in each of these runs, and some left: {}", yes(figures.waited)));
+    say(&format!("images waited in each of these runs, and some left: {}", pass_or_fail(figures.waited)));
 }
 
 #[cfg(test)]
@@ -476,7 +477,7 @@ mod tests {
     fn lag_ends_at_the_first_poll_that_shows_the_write_and_is_never_negative() {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
-        let seen: Seen = [(at(100), 10), (at(200), 20)].to_vec();
+        let seen: AppliedSamples = [(at(100), 10), (at(200), 20)].to_vec();
         assert_eq!(lag(&seen, 10, at(50)), Duration::from_millis(50));
         assert_eq!(lag(&seen, 11, at(50)), Duration::from_millis(150));
         assert_eq!(lag(&seen, 5, at(150)), Duration::ZERO);

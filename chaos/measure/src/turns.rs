@@ -18,14 +18,14 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The nodes that benchmark clients connect to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Place {
+pub(crate) enum ClientTarget {
     /// All nodes, round-robin.
     All,
     Leader,
     Follower,
 }
 
-impl Place {
+impl ClientTarget {
     /// Whether clients connect to a node with this role.
     pub(crate) const fn takes(self, is_leader: bool) -> bool {
         match self {
@@ -37,7 +37,7 @@ impl Place {
 }
 
 /// The results of one turn.
-pub(crate) struct Turn {
+pub(crate) struct RunResult {
     pub(crate) ops_per_second: f64,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
@@ -49,7 +49,7 @@ pub(crate) struct Turn {
 
 /// The medians over the turns of one compared system.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub(crate) struct Side {
+pub(crate) struct SystemMedians {
     pub(crate) ops_per_second: f64,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
@@ -61,11 +61,11 @@ pub(crate) struct Side {
 /// Runs one turn on a Plantão cluster. Also returns how many entries the slowest node had not applied when the clients stopped.
 pub(crate) async fn ours(
     network: &LocalNetwork,
-    place: Place,
+    place: ClientTarget,
     kind: BenchKind,
     clients: usize,
     duration: Duration,
-) -> anyhow::Result<(Turn, u64)> {
+) -> anyhow::Result<(RunResult, u64)> {
     let options =
         BenchOptions { clients, duration, warmup: WARMUP, connections_max: CONNECTIONS, ..BenchOptions::new(kind) };
     let leader = network.leader().await?;
@@ -81,7 +81,7 @@ pub(crate) async fn ours(
     let behind = network.behind().await?.into_values().max().unwrap_or(0);
     // Waits for the nodes to catch up, because that CPU time belongs to this turn's operations.
     network.settle().await?;
-    let turn = Turn {
+    let turn = RunResult {
         ops_per_second: report.ops_per_second,
         p50_ms: report.p50,
         p99_ms: report.p99,
@@ -94,15 +94,15 @@ pub(crate) async fn ours(
 
 /// Returns the medians of `turns`. CPU time includes warm-up and setup, but the operation count does not. The warm-up is
 /// discounted at the measured rate; the setup (at most 1,200 operations) is not discounted.
-pub(crate) fn side(turns: &[Turn], duration: Duration) -> Side {
+pub(crate) fn side(turns: &[RunResult], duration: Duration) -> SystemMedians {
     let stretch = (duration + WARMUP).as_secs_f64() / duration.as_secs_f64();
-    let middle = |value: fn(&Turn) -> f64| {
+    let middle = |value: fn(&RunResult) -> f64| {
         let mut values: Vec<f64> = turns.iter().map(value).collect();
         values.sort_by(f64::total_cmp);
         values.get(values.len() / 2).copied().unwrap_or(0.0)
     };
     let per_thousand = middle(|turn| turn.server_seconds * 1_000.0 / (turn.ops.max(1) as f64));
-    Side {
+    SystemMedians {
         ops_per_second: middle(|turn| turn.ops_per_second),
         p50_ms: middle(|turn| turn.p50_ms),
         p99_ms: middle(|turn| turn.p99_ms),
@@ -112,7 +112,7 @@ pub(crate) fn side(turns: &[Turn], duration: Duration) -> Side {
 }
 
 /// Returns the throughput of `side` divided by that of `than`, or 0 if `than` has no throughput.
-pub(crate) fn ratio(side: &Side, than: &Side) -> f64 {
+pub(crate) fn ratio(side: &SystemMedians, than: &SystemMedians) -> f64 {
     if than.ops_per_second > 0.0 { side.ops_per_second / than.ops_per_second } else { 0.0 }
 }
 
@@ -141,8 +141,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_side_is_the_median_of_its_turns() {
-        let turn = |ops: u64, server_seconds: f64| Turn {
+    fn system_result_is_the_median_of_its_runs() {
+        let turn = |ops: u64, server_seconds: f64| RunResult {
             ops_per_second: ops as f64,
             p50_ms: 1.0,
             p99_ms: 2.0,

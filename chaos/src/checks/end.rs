@@ -1,10 +1,10 @@
 //! The final checks of a run: replays the audit trail through the rules, and compares the result and every node's data with the
 //! history. The checks use only the client API, so they work with real processes and in the simulation.
 
-use super::oracle::{self, Entry, FinalState, Noted, Replay};
-use super::provisional::{self, Break};
-use super::watch::{self, Change, Screen};
-use super::{Findings, Lie, images};
+use super::oracle::{self, AuditedRecordReads, Entry, FinalState, Replay};
+use super::provisional::{self, OutboxBreak};
+use super::watch::{self, Change, WatchedChanges};
+use super::{FakedSyncPeriod, Findings, images};
 use crate::history::{Call, Outcome};
 use crate::model::refusal;
 use crate::workload::{Clinic, ImageLedger, agenda_of, record_of};
@@ -23,7 +23,7 @@ const NOTES_MAX: Duration = Duration::from_secs(5);
 const NODES_AT_ONCE: usize = 10;
 
 /// The cluster at the end of a run, and everything that the workload recorded.
-pub(crate) struct End<'a> {
+pub(crate) struct FinalCheck<'a> {
     /// A client with the auditor's role, which reads the audit trail.
     pub(crate) auditor: Cluster,
     /// The client for all other reads.
@@ -34,17 +34,17 @@ pub(crate) struct End<'a> {
     pub(crate) calls: &'a [Call],
     pub(crate) seed: u64,
     /// The images that the workload uploaded and read.
-    pub(crate) album: ImageLedger,
+    pub(crate) image_ledger: ImageLedger,
     /// The number of nodes that store images.
     pub(crate) holders: usize,
     /// A client that watched all changes during the run.
-    pub(crate) screen: Screen,
+    pub(crate) screen: WatchedChanges,
     /// The start and end of the period that covers all of the workload's bookings.
     pub(crate) whole: (i64, i64),
     /// The periods in which a disk acknowledged syncs without performing them.
-    pub(crate) lies: Vec<Lie>,
+    pub(crate) faked_syncs: Vec<FakedSyncPeriod>,
     /// The events that separated a clerk from its outbox.
-    pub(crate) breaks: Vec<Break>,
+    pub(crate) breaks: Vec<OutboxBreak>,
 }
 
 /// Compares the audit trail and each node's rows with the responses that clients got. The outboxes must be empty, and no request
@@ -52,7 +52,7 @@ pub(crate) struct End<'a> {
 ///
 /// # Errors
 /// The cluster does not respond.
-pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
+pub(crate) async fn compare(end: &FinalCheck<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
     // The last reads may not have reached the audit trail yet.
     tokio::time::sleep(NOTES_MAX).await;
     let Trail { entries: trail, noted, images_noted, changes } =
@@ -66,18 +66,18 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
     replay.check_writes(&settled, findings);
     replay.check_reads(&settled, findings);
     provisional::check(end.calls, &settled, &replay, &end.breaks, findings);
-    oracle::check_reads_are_audited(end.calls, &noted, &end.lies, findings);
-    images::check_image_reads(&end.album, &images_noted, &end.lies, findings);
+    oracle::check_reads_are_audited(end.calls, &noted, &end.faked_syncs, findings);
+    images::check_image_reads(&end.image_ledger, &images_noted, &end.faked_syncs, findings);
     images::check_all(end, findings).await?;
     end.screen.compare(&changes, findings).await;
     let records: Vec<Id> = replay.records().collect();
     let looks = end.nodes.iter().map(|node| look(end, node, &records));
     let mut looks = pin!(stream::iter(looks).buffered(NODES_AT_ONCE));
     while let Some(looked) = looks.next().await {
-        let Looked { finale, silent, trail } = looked?;
-        let name = &finale.node;
+        let NodeData { final_state, silent, trail } = looked?;
+        let name = &final_state.node;
         silent.into_iter().for_each(|what| findings.add("end", format!("{name} does not show {what}")));
-        replay.check_final_state(&finale, findings);
+        replay.check_final_state(&final_state, findings);
         findings.require(trail.whole && trail.entries > 0, "trail", || {
             format!("{name}: the trail is broken at {}", trail.broken_at)
         });
@@ -86,33 +86,33 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
 }
 
 /// The data that one node returned at the end.
-struct Looked {
-    finale: FinalState,
+struct NodeData {
+    final_state: FinalState,
     /// The reads that failed on this node, each with its error.
     silent: Vec<String>,
     trail: v1::VerifyTrailResponse,
 }
 
-async fn look(end: &End<'_>, (name, address): &(String, String), records: &[Id]) -> anyhow::Result<Looked> {
+async fn look(end: &FinalCheck<'_>, (name, address): &(String, String), records: &[Id]) -> anyhow::Result<NodeData> {
     let only = end.programs.only(address).context("a node is not among the endpoints")?;
-    let mut finale = FinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
+    let mut final_state = FinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
     let mut silent = Vec::new();
     for unit in end.clinic.units() {
         match agenda_of(&only, *unit, end.whole).await {
-            Ok(mut agenda) => finale.bookings.append(&mut agenda),
+            Ok(mut agenda) => final_state.bookings.append(&mut agenda),
             Err(error) => silent.push(format!("an agenda: {error}")),
         }
     }
     for record in records {
         match record_of(&only, *record).await {
-            Ok(Some(found)) => drop(finale.records.insert(*record, found)),
+            Ok(Some(found)) => drop(final_state.records.insert(*record, found)),
             Ok(None) => {}
             Err(error) => silent.push(format!("record {record}: {error}")),
         }
     }
     let check = end.auditor.only(address).context("a node is not among the endpoints")?;
     let check = check.verify_trail(v1::VerifyTrailRequest { read: Some(LINEARIZABLE) }).await;
-    Ok(Looked { finale, silent, trail: check.with_context(|| format!("{name} does not check its trail"))? })
+    Ok(NodeData { final_state, silent, trail: check.with_context(|| format!("{name} does not check its trail"))? })
 }
 
 /// The audit trail, split into the parts that the checks need.
@@ -121,9 +121,9 @@ struct Trail {
     /// The requests that the cluster decided.
     entries: Vec<Entry>,
     /// The number of audited reads of each version of a record.
-    noted: Noted,
+    noted: AuditedRecordReads,
     /// The number of audited reads of each image.
-    images_noted: images::Noted,
+    images_noted: images::AuditedImageReads,
     /// The changes that a watching client must have seen.
     changes: Vec<Change>,
 }

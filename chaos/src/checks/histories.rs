@@ -4,7 +4,7 @@
 //! A provisional call is checked once [`super::provisional::settle`] has resolved it. Until then its object is undecided.
 
 use super::Findings;
-use super::linear::{self, Specification, Timed, Verdict};
+use super::linear::{self, Specification, TimedCall, Verdict};
 use crate::history::{Booking, Call, Operation, Outcome};
 use crate::model::{OneDay, OneRecord, double_booking, refusal};
 use crate::workload::day_of;
@@ -18,13 +18,13 @@ const STEPS_MAX: usize = 50_000;
 /// Healthy nodes' clocks may differ by some seconds, so a request with a shorter lifetime may be expired on arrival.
 const LIFE_MS_MIN: i64 = 8_000;
 
-type Told = Timed<(Operation, Outcome)>;
+type TimedOutcome = TimedCall<(Operation, Outcome)>;
 
 /// Checks every object of a history.
 pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     let days = days_of_bookings(calls);
-    let mut records: BTreeMap<Id, Vec<Told>> = BTreeMap::new();
-    let mut agendas: BTreeMap<i64, Vec<Told>> = BTreeMap::new();
+    let mut records: BTreeMap<Id, Vec<TimedOutcome>> = BTreeMap::new();
+    let mut agendas: BTreeMap<i64, Vec<TimedOutcome>> = BTreeMap::new();
     for call in calls {
         if let Some((one, other)) = double_booking_in(&call.outcome, calls) {
             findings.add("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
@@ -45,7 +45,7 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
             continue;
         }
         let action = (call.operation.clone(), call.outcome.clone());
-        let timed = Timed { invoked_ns, returned_ns, action };
+        let timed = TimedCall { invoked_ns, returned_ns, action };
         match &call.operation {
             Operation::AddRecord { record, .. }
             | Operation::AmendRecord { record, .. }
@@ -150,7 +150,7 @@ fn days_of_bookings(calls: &[Call]) -> BTreeMap<Id, i64> {
     booked.collect()
 }
 
-fn judge<S>(specification: &S, calls: &[Told], object: impl Fn() -> String, findings: &mut Findings)
+fn judge<S>(specification: &S, calls: &[TimedOutcome], object: impl Fn() -> String, findings: &mut Findings)
 where
     S: Specification<Action = (Operation, Outcome)>,
 {

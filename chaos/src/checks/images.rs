@@ -1,11 +1,11 @@
 //! Checks that every acknowledged image is readable, byte for byte, on nodes with the root key, and eventually has three copies.
 
-use super::end::End;
-use super::{Findings, Lie};
-use crate::workload::{ImageLedger, Look, Sight, look_at};
+use super::end::FinalCheck;
+use super::{FakedSyncPeriod, Findings};
+use crate::workload::{ImageLedger, ImageRead, ReadResult, look_at};
 use anyhow::Context;
 use bytes::Bytes;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
@@ -26,25 +26,30 @@ const TRIES: u32 = 180;
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// The number of reads of each image according to the audit trail.
-pub(crate) type Noted = BTreeMap<Id, u64>;
+pub(crate) type AuditedImageReads = BTreeMap<Id, u64>;
 
 /// Checks the image reads that clients made during the faults, and that the audit trail has each successful read.
-pub(crate) fn check_image_reads(album: &ImageLedger, noted: &Noted, lies: &[Lie], findings: &mut Findings) {
-    let stored = album.stored();
+pub(crate) fn check_image_reads(
+    image_ledger: &ImageLedger,
+    noted: &AuditedImageReads,
+    faked_syncs: &[FakedSyncPeriod],
+    findings: &mut Findings,
+) {
+    let stored = image_ledger.stored();
     let mut shown: BTreeMap<Id, u64> = BTreeMap::new();
-    for Look { image, begun_ns, sight } in album.looks() {
+    for ImageRead { image, begun_ns, sight } in image_ledger.looks() {
         let acknowledged = stored.get(&image).and_then(|stored| stored.acknowledged_ns);
         let was_there = acknowledged.is_some_and(|at| at < begun_ns);
         let is_right = match sight {
-            Sight::Right | Sight::NotToBeHad => true,
-            Sight::Absent => !was_there,
-            Sight::Other | Sight::Refused(_) => false,
+            ReadResult::Right | ReadResult::NotToBeHad => true,
+            ReadResult::Absent => !was_there,
+            ReadResult::Other | ReadResult::Refused(_) => false,
         };
         findings.require(is_right, "images", || {
             format!("at {begun_ns} ns image {image}, acknowledged at {acknowledged:?}, was {sight:?}")
         });
-        let may_be_lost = lies.iter().any(|lie| lie.covers(None, begun_ns));
-        *shown.entry(image).or_default() += u64::from(sight == Sight::Right && !may_be_lost);
+        let may_be_lost = faked_syncs.iter().any(|lie| lie.covers(None, begun_ns));
+        *shown.entry(image).or_default() += u64::from(sight == ReadResult::Right && !may_be_lost);
     }
     for (image, count) in shown {
         findings.images_seen += count;
@@ -53,7 +58,7 @@ pub(crate) fn check_image_reads(album: &ImageLedger, noted: &Noted, lies: &[Lie]
             format!("image {image} was shown {count} times, and the trail knows of {noted}")
         });
     }
-    for (image, answer) in album.odd() {
+    for (image, answer) in image_ledger.odd() {
         findings.add("fit", format!("the upload of image {image} was told {answer}"));
     }
 }
@@ -65,9 +70,9 @@ pub(crate) fn check_image_reads(album: &ImageLedger, noted: &Noted, lies: &[Lie]
 ///
 /// # Errors
 /// A node is not among the endpoints.
-pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<()> {
-    let (mut chance, violations_before) = (Chance::of(end.seed, STREAM), findings.count);
-    for (nth, (image, stored)) in end.album.stored().into_iter().enumerate() {
+pub(crate) async fn check_all(end: &FinalCheck<'_>, findings: &mut Findings) -> anyhow::Result<()> {
+    let (mut rng, violations_before) = (SeededRng::of(end.seed, STREAM), findings.count);
+    for (nth, (image, stored)) in end.image_ledger.stored().into_iter().enumerate() {
         if findings.count > violations_before {
             break;
         }
@@ -75,17 +80,17 @@ pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow:
         let mut sights = Vec::new();
         for (name, address) in end.nodes.iter().cycle().skip(nth).take(end.nodes.len().min(NODES_EACH)) {
             let only = end.programs.only(address).context("a node is not among the endpoints")?;
-            let part = if sights.is_empty() { 0..bytes.len() } else { piece(bytes.len(), &mut chance) };
+            let part = if sights.is_empty() { 0..bytes.len() } else { piece(bytes.len(), &mut rng) };
             let sight = read_image_with_retries(&only, image, &bytes, &part).await;
             let may_lack = stored.acknowledged_ns.is_none();
-            findings.require(sight == Sight::Right || sight == Sight::Absent && may_lack, "images", || {
+            findings.require(sight == ReadResult::Right || sight == ReadResult::Absent && may_lack, "images", || {
                 format!("{name}: at the end image {image}, acknowledged at {:?}, is {sight:?}", stored.acknowledged_ns)
             });
             sights.push(sight);
         }
         let is_one = sights.windows(2).all(|pair| pair[0] == pair[1]);
         findings.require(is_one, "images", || format!("image {image} is {sights:?}"));
-        if sights.first() == Some(&Sight::Right) {
+        if sights.first() == Some(&ReadResult::Right) {
             findings.images_kept += 1;
             copies(&end.programs, image, end.holders.min(COPIES), findings).await;
         }
@@ -93,17 +98,17 @@ pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow:
     Ok(())
 }
 
-fn piece(length: usize, chance: &mut Chance) -> Range<usize> {
-    let start = usize::try_from(chance.below(length as u64)).unwrap_or(0);
+fn piece(length: usize, rng: &mut SeededRng) -> Range<usize> {
+    let start = usize::try_from(rng.below(length as u64)).unwrap_or(0);
     start..length.min(start + PIECE)
 }
 
 /// Reads an image, retrying while it is unavailable. Without faults, a node replaces a corrupt copy by the second try.
-async fn read_image_with_retries(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> Sight {
-    let mut sight = Sight::NotToBeHad;
+async fn read_image_with_retries(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> ReadResult {
+    let mut sight = ReadResult::NotToBeHad;
     for _ in 0..3 {
         sight = look_at(only, image, stored, part.clone()).await;
-        if sight != Sight::NotToBeHad {
+        if sight != ReadResult::NotToBeHad {
             break;
         }
         tokio::time::sleep(PAUSE).await;

@@ -26,7 +26,7 @@ pub(crate) trait Specification {
 
 /// A call on one object.
 #[derive(Clone, Debug)]
-pub(crate) struct Timed<A> {
+pub(crate) struct TimedCall<A> {
     /// The start of the call, on the world's clock.
     pub(crate) invoked_ns: u64,
     /// The end of the call, or `None` if its outcome is unknown.
@@ -47,9 +47,9 @@ pub(crate) enum Verdict {
 
 /// A bit set of the calls that are placed in the current order.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct Placed(Vec<u64>);
+struct PlacedCalls(Vec<u64>);
 
-impl Placed {
+impl PlacedCalls {
     fn has(&self, at: usize) -> bool {
         self.0[at / 64] >> (at % 64) & 1 == 1
     }
@@ -60,13 +60,18 @@ impl Placed {
 }
 
 /// Searches for a valid order of `calls`, and gives up after `steps_max` attempts to place a call.
-pub(crate) fn check<S: Specification>(specification: &S, calls: &[Timed<S::Action>], steps_max: usize) -> Verdict {
+pub(crate) fn check<S: Specification>(specification: &S, calls: &[TimedCall<S::Action>], steps_max: usize) -> Verdict {
     let mut order: Vec<usize> = (0..calls.len()).collect();
     order.sort_by_key(|at| (calls[*at].invoked_ns, *at));
-    let sorted: Vec<&Timed<S::Action>> = order.iter().map(|at| &calls[*at]).collect();
+    let sorted: Vec<&TimedCall<S::Action>> = order.iter().map(|at| &calls[*at]).collect();
     let known = sorted.iter().filter(|call| call.returned_ns.is_some()).count();
-    let mut search =
-        Search { placed: Placed(vec![0; sorted.len().div_ceil(64)]), first: 0, seen: HashSet::new(), steps: 0, sorted };
+    let mut search = Search {
+        placed: PlacedCalls(vec![0; sorted.len().div_ceil(64)]),
+        first: 0,
+        seen: HashSet::new(),
+        steps: 0,
+        sorted,
+    };
     let mut state = specification.initial();
     // The placed calls in order, each with the state before that call.
     let mut path: Vec<(usize, S::State)> = Vec::new();
@@ -107,8 +112,8 @@ pub(crate) fn check<S: Specification>(specification: &S, calls: &[Timed<S::Actio
 
 struct Search<'a, A> {
     /// The calls, sorted by start time.
-    sorted: Vec<&'a Timed<A>>,
-    placed: Placed,
+    sorted: Vec<&'a TimedCall<A>>,
+    placed: PlacedCalls,
     /// All calls before this index are placed.
     first: usize,
     /// Digests of the visited pairs of placed calls and resulting state. With 128 bits, collisions are negligible.
@@ -179,7 +184,7 @@ impl<A> Search<'_, A> {
     }
 }
 
-fn digest(placed: &Placed, state: &impl Hash, salt: u64) -> u64 {
+fn digest(placed: &PlacedCalls, state: &impl Hash, salt: u64) -> u64 {
     let mut hasher = DefaultHasher::new();
     (salt, placed, state).hash(&mut hasher);
     hasher.finish()
@@ -216,7 +221,7 @@ mod tests {
     }
 
     fn run(calls: &[(u64, Option<u64>, Register)]) -> Verdict {
-        let timed = |(invoked_ns, returned_ns, action): &(u64, Option<u64>, Register)| Timed {
+        let timed = |(invoked_ns, returned_ns, action): &(u64, Option<u64>, Register)| TimedCall {
             invoked_ns: *invoked_ns,
             returned_ns: *returned_ns,
             action: *action,
@@ -292,15 +297,15 @@ mod tests {
     // must match an exhaustive search over all orders.
     #[test]
     fn search_agrees_with_exhaustive_search() {
-        let mut chance = plantao_chaos_common::seed::Chance::of(3, 1);
+        let mut rng = plantao_chaos_common::seed::SeededRng::of(3, 1);
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {
             let calls: Vec<_> = (0..5)
                 .map(|_| {
-                    let from = chance.below(12);
-                    let to = from + chance.below(8);
-                    let value = u8::try_from(chance.below(3)).unwrap_or(0);
-                    match chance.below(5) {
+                    let from = rng.below(12);
+                    let to = from + rng.below(8);
+                    let value = u8::try_from(rng.below(3)).unwrap_or(0);
+                    match rng.below(5) {
                         0 => (from, None, Write(value)),
                         1 | 2 => (from, Some(to), Write(value)),
                         _ => (from, Some(to), Read(value)),

@@ -21,14 +21,14 @@ const TOLD_MAX: usize = 64;
 /// A period in which a node's disk acknowledged syncs that a power cut then undid. Data that only this node had is lost, namely
 /// journaled reads that had not reached the audit trail (docs/decisions/storage.md promises nothing for such disks).
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Lie {
+pub(crate) struct FakedSyncPeriod {
     /// The node's id.
     pub(crate) node: u64,
     pub(crate) from_ns: u64,
     pub(crate) to_ns: u64,
 }
 
-impl Lie {
+impl FakedSyncPeriod {
     /// Whether the audit entry of a read that ended at `ns` may be lost. `node` is the node that served the read, if known.
     fn covers(&self, node: Option<u64>, ns: u64) -> bool {
         node.is_none_or(|node| node == self.node) && (self.from_ns..=self.to_ns).contains(&ns)

@@ -9,8 +9,8 @@
 //! reads and agendas                                      rows at each index ──────────────┴─ were shown so?
 //! ```
 
-use super::{Findings, Lie};
-use crate::history::{Booking, Call, Life, Operation, Outcome, Slot, Stage};
+use super::{FakedSyncPeriod, Findings};
+use crate::history::{Booking, Call, Operation, Outcome, Slot, Stage, WriteDeadline};
 use crate::model::{is_about_the_request, refusal};
 use plantao_client::Id;
 use plantao_domain::agenda::Overlap;
@@ -50,7 +50,7 @@ pub(crate) struct FinalState {
 }
 
 /// A log index, and the bookings that an agenda showed from that index on.
-type Shown = (u64, Vec<Booking>);
+type AgendaAtIndex = (u64, Vec<Booking>);
 
 /// The result of replaying the log through the rules.
 #[derive(Debug, Default)]
@@ -212,7 +212,7 @@ impl Replay {
 
     /// Checks that every read returned a state that existed in the log, at or after the index that the response names.
     pub(crate) fn check_reads(&self, calls: &[Call], findings: &mut Findings) {
-        let mut agendas: BTreeMap<(Id, i64, i64), Vec<Shown>> = BTreeMap::new();
+        let mut agendas: BTreeMap<(Id, i64, i64), Vec<AgendaAtIndex>> = BTreeMap::new();
         for call in calls {
             let found = match (&call.operation, &call.outcome) {
                 (Operation::ReadRecord { record, .. }, Outcome::Record { version, value, as_of }) => {
@@ -240,7 +240,7 @@ impl Replay {
     }
 
     /// Returns an agenda's state after each change, with the change's log index. The first state is empty, at index 0.
-    fn agenda(&self, unit: Id, from_ms: i64, to_ms: i64) -> Vec<Shown> {
+    fn agenda(&self, unit: Id, from_ms: i64, to_ms: i64) -> Vec<AgendaAtIndex> {
         let shows = |slot: &Slot| slot.unit == unit && slot.start_ms < to_ms && from_ms < slot.end_ms;
         let mut now: BTreeMap<Id, Booking> = BTreeMap::new();
         let mut states = vec![(0, Vec::new())];
@@ -357,12 +357,12 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
 
 /// Whether a timestamp comes from a clock jump. After all clocks have jumped ahead and returned, cluster time stands still for
 /// the rest of the run, so such a timestamp does not tell when a request was decided.
-fn is_stamp_of_a_jump(at_ms: i64, life: Life) -> bool {
+fn is_stamp_of_a_jump(at_ms: i64, life: WriteDeadline) -> bool {
     const STANDS_MS_MAX: i64 = 600_000;
     crate::faults::JUMPS_MS.iter().any(|jump| (jump - STANDS_MS_MAX..=*jump).contains(&(at_ms - life.not_after_ms)))
 }
 
-fn heard_decision_in_time(call: &Call, life: Life) -> bool {
+fn heard_decision_in_time(call: &Call, life: WriteDeadline) -> bool {
     let is_decision = match call.outcome {
         Outcome::Confirmed { .. } => true,
         Outcome::Refused { code, .. } => !is_about_the_request(code),
@@ -373,15 +373,20 @@ fn heard_decision_in_time(call: &Call, life: Life) -> bool {
 }
 
 /// The number of reads of each version of a record according to the audit trail.
-pub(crate) type Noted = BTreeMap<(Id, u32), u64>;
+pub(crate) type AuditedRecordReads = BTreeMap<(Id, u32), u64>;
 
 /// Checks that every read of a record is in the audit trail, unless the serving node's disk faked its syncs at that time.
-pub(crate) fn check_reads_are_audited(calls: &[Call], noted: &Noted, lies: &[Lie], findings: &mut Findings) {
-    let mut shown = Noted::new();
+pub(crate) fn check_reads_are_audited(
+    calls: &[Call],
+    noted: &AuditedRecordReads,
+    faked_syncs: &[FakedSyncPeriod],
+    findings: &mut Findings,
+) {
+    let mut shown = AuditedRecordReads::new();
     for call in calls {
         if let (Operation::ReadRecord { record, .. }, Outcome::Record { version, as_of, .. }) =
             (&call.operation, &call.outcome)
-            && !lies.iter().any(|lie| lie.covers(Some(as_of.node), call.returned_ns.unwrap_or(call.invoked_ns)))
+            && !faked_syncs.iter().any(|lie| lie.covers(Some(as_of.node), call.returned_ns.unwrap_or(call.invoked_ns)))
         {
             *shown.entry((*record, *version)).or_default() += 1;
         }

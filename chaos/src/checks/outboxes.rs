@@ -2,9 +2,9 @@
 //! each result, and verifies the content: a note must be readable on another node, or in the pending item that holds it.
 
 use super::Findings;
-use super::provisional::{Break, may_be_lost};
-use crate::history::{Call, Fate, Operation, Outcome, Recorder};
-use crate::workload::{ImageLedger, Kept, node_of_clerk, number};
+use super::provisional::{OutboxBreak, may_be_lost};
+use crate::history::{Call, Operation, OutboxResult, Outcome, Recorder};
+use crate::workload::{ImageLedger, OutboxFile, node_of_clerk, number};
 use anyhow::Context;
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -27,7 +27,7 @@ const READS_AT_ONCE: usize = 10;
 pub(crate) struct Outboxes<'a> {
     pub(crate) operator: &'a Cluster,
     pub(crate) programs: &'a Cluster,
-    pub(crate) breaks: &'a [Break],
+    pub(crate) breaks: &'a [OutboxBreak],
 }
 
 impl Outboxes<'_> {
@@ -38,17 +38,17 @@ impl Outboxes<'_> {
     pub(crate) async fn close(
         &self,
         recorder: &Recorder,
-        album: &ImageLedger,
+        image_ledger: &ImageLedger,
         now_ns: impl Fn() -> u64,
         findings: &mut Findings,
     ) -> anyhow::Result<()> {
         self.wait_until_empty(findings).await;
         let of_clerks = recorder.calls().into_iter().filter(|call| call.opts_in).filter_map(|call| call.request);
-        let of_files = album.kept().into_iter().map(|kept| provisional_request_id(kept.image));
+        let of_files = image_ledger.kept().into_iter().map(|kept| provisional_request_id(kept.image));
         let requests: Vec<Id> = of_clerks.chain(of_files).collect();
         let fates = self.fates(&requests, findings).await.context("cannot get the results")?;
         recorder.close(&fates);
-        self.check_files(album, &fates, now_ns(), findings);
+        self.check_files(image_ledger, &fates, now_ns(), findings);
         let calls = recorder.calls();
         self.check_items(&calls, findings).await.context("cannot list the pending items")?;
         self.check_notes(&calls, findings).await;
@@ -74,7 +74,7 @@ impl Outboxes<'_> {
         }
     }
 
-    async fn fates(&self, requests: &[Id], findings: &mut Findings) -> anyhow::Result<BTreeMap<Id, Fate>> {
+    async fn fates(&self, requests: &[Id], findings: &mut Findings) -> anyhow::Result<BTreeMap<Id, OutboxResult>> {
         let mut fates = BTreeMap::new();
         for some in requests.chunks(RESULTS_MAX) {
             let request_ids = some.iter().map(|request| request.to_wire()).collect();
@@ -83,9 +83,9 @@ impl Outboxes<'_> {
             for (request, result) in some.iter().zip(told.results) {
                 let fate = match result.state() {
                     v1::ResultState::Unspecified => continue,
-                    v1::ResultState::Confirmed => Fate::Confirmed { version: result.version },
+                    v1::ResultState::Confirmed => OutboxResult::Confirmed { version: result.version },
                     v1::ResultState::Pending => {
-                        Fate::Pending { item: Id::from_wire(&result.pending_id)?, code: result.code }
+                        OutboxResult::Pending { item: Id::from_wire(&result.pending_id)?, code: result.code }
                     }
                     // No other state is valid, because the outboxes are empty and nobody has resolved a pending item.
                     other => {
@@ -100,11 +100,17 @@ impl Outboxes<'_> {
     }
 
     /// No consent ends in this workload, so nothing can refuse a file.
-    fn check_files(&self, album: &ImageLedger, fates: &BTreeMap<Id, Fate>, now_ns: u64, findings: &mut Findings) {
-        for Kept { image, client, begun_ns, answered_ns } in album.kept() {
+    fn check_files(
+        &self,
+        image_ledger: &ImageLedger,
+        fates: &BTreeMap<Id, OutboxResult>,
+        now_ns: u64,
+        findings: &mut Findings,
+    ) {
+        for OutboxFile { image, client, begun_ns, answered_ns } in image_ledger.kept() {
             findings.provisional.files += 1;
             match fates.get(&provisional_request_id(image)) {
-                Some(Fate::Confirmed { .. }) => album.acknowledged(image, now_ns),
+                Some(OutboxResult::Confirmed { .. }) => image_ledger.acknowledged(image, now_ns),
                 Some(held) => findings.add("pending", format!("file {image} is {held:?}")),
                 None => {
                     findings.require(may_be_lost(self.breaks, client, begun_ns, answered_ns), "outbox lost", || {
@@ -133,7 +139,7 @@ impl Outboxes<'_> {
         for call in calls {
             let Some(request) = call.request else { continue };
             let expected = match call.fate {
-                Some(Fate::Pending { item, .. }) => Some((item, note(&call.operation).map(|(_, value)| value))),
+                Some(OutboxResult::Pending { item, .. }) => Some((item, note(&call.operation).map(|(_, value)| value))),
                 _ => None,
             };
             let found = steps.get(&request).copied();
@@ -148,7 +154,7 @@ impl Outboxes<'_> {
     async fn check_notes(&self, calls: &[Call], findings: &mut Findings) {
         let addresses = self.programs.addresses();
         let notes = calls.iter().filter_map(|call| {
-            let (Outcome::Provisional { changed: true, .. }, Some(Fate::Confirmed { version })) =
+            let (Outcome::Provisional { changed: true, .. }, Some(OutboxResult::Confirmed { version })) =
                 (&call.outcome, call.fate)
             else {
                 return None;

@@ -12,7 +12,7 @@
 
 use super::Findings;
 use super::oracle::{Entry, Replay};
-use crate::history::{Call, Fate, Operation, Outcome};
+use crate::history::{Call, Operation, OutboxResult, Outcome};
 use crate::model::{is_about_the_request, refusal};
 use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
@@ -25,7 +25,7 @@ const OUTBOX_ERRORS: RangeInclusive<u32> = 2110..=2112;
 
 /// An event that separated a clerk from its outbox at `at_ns`. Requests on opposite sides of a break are unordered.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Break {
+pub(crate) struct OutboxBreak {
     /// The clerk's client number.
     pub(crate) client: u32,
     pub(crate) at_ns: u64,
@@ -44,13 +44,13 @@ pub(crate) enum Cause {
 }
 
 /// Whether work that a clerk sent between `from_ns` and `to_ns` may be lost to a rollback.
-pub(super) fn may_be_lost(breaks: &[Break], client: u32, from_ns: u64, to_ns: u64) -> bool {
+pub(super) fn may_be_lost(breaks: &[OutboxBreak], client: u32, from_ns: u64, to_ns: u64) -> bool {
     let mut since = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
     since.any(|it| matches!(it.cause, Cause::PutBack { copied_ns } if copied_ns <= to_ns))
 }
 
 /// Whether a call may take effect before an earlier one of the same clerk.
-fn may_overtake(breaks: &[Break], earlier: &Call, later: &Call) -> bool {
+fn may_overtake(breaks: &[OutboxBreak], earlier: &Call, later: &Call) -> bool {
     let answered_ns = later.returned_ns.unwrap_or(u64::MAX);
     let mut since = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
     since.any(|it| match (it.cause, &later.outcome) {
@@ -97,14 +97,14 @@ pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
     }
     // The result of the request that created each provisional version, by clerk, object and version. A replaced node reuses
     // versions, so the latest request counts.
-    let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<Fate>> = BTreeMap::new();
+    let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<OutboxResult>> = BTreeMap::new();
     let mut settled = calls.to_vec();
     for call in settled.iter_mut().filter(|call| call.opts_in) {
         let (client, object) = (call.client, call.operation.object());
         let decision = call.request.and_then(|request| decisions.get(&request).copied());
         if !is_stale_outside_an_outbox(call, decision)
             && let Some(seen) = call.operation.seen_mut()
-            && let Some(Some(Fate::Confirmed { version })) = makers.get(&(client, object, *seen))
+            && let Some(Some(OutboxResult::Confirmed { version })) = makers.get(&(client, object, *seen))
         {
             *seen = *version;
         }
@@ -139,7 +139,13 @@ fn is_stale_outside_an_outbox(call: &Call, decision: Option<&Entry>) -> bool {
 }
 
 /// Checks the result of each request against the log. `settled` is what [`settle`] made of `calls`.
-pub(crate) fn check(calls: &[Call], settled: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
+pub(crate) fn check(
+    calls: &[Call],
+    settled: &[Call],
+    replay: &Replay,
+    breaks: &[OutboxBreak],
+    findings: &mut Findings,
+) {
     for (call, settled) in calls.iter().zip(settled) {
         if !call.opts_in {
             findings.require(!shows_provisional_work(call), "opt in", || format!("{call:?} did not opt in"));
@@ -170,19 +176,19 @@ fn count(call: &Call, replay: &Replay, request: Id, tally: &mut Tally) {
     tally.requests += 1;
     tally.decided_before += u64::from(replay.is_decided_without_delivery(request));
     match call.fate {
-        Some(Fate::Confirmed { .. }) => tally.confirmed += 1,
-        Some(Fate::Pending { .. }) => tally.pending += 1,
+        Some(OutboxResult::Confirmed { .. }) => tally.confirmed += 1,
+        Some(OutboxResult::Pending { .. }) => tally.pending += 1,
         None => tally.lost += 1,
     }
 }
 
-/// Checks one request's result; an error names the check and the reason. `asked` is the operation with real versions.
+/// Checks one request's result; an error names the check and the reason. `requested` is the operation with real versions.
 fn judge(
     call: &Call,
-    asked: &Operation,
+    requested: &Operation,
     request: Id,
     replay: &Replay,
-    breaks: &[Break],
+    breaks: &[OutboxBreak],
 ) -> Result<(), (&'static str, &'static str)> {
     let has_effect = replay.effect_of(request).is_some();
     match (&call.outcome, call.fate) {
@@ -196,38 +202,42 @@ fn judge(
             }
         }
         (_, None) => Ok(()),
-        (Outcome::Confirmed { version, .. }, Some(fate)) if fate != (Fate::Confirmed { version: *version }) => {
+        (Outcome::Confirmed { version, .. }, Some(fate)) if fate != (OutboxResult::Confirmed { version: *version }) => {
             Err(("confirmed", "has another result than its answer"))
         }
-        (_, Some(Fate::Confirmed { version })) => {
+        (_, Some(OutboxResult::Confirmed { version })) => {
             // If the object already had the requested state, the result names the version after the seen one, whichever version
             // had that state.
             let versions = if has_effect { version..=version } else { version.saturating_sub(1)..=u32::MAX };
-            let is_granted = replay.grants(asked, &versions);
+            let is_granted = replay.grants(requested, &versions);
             if is_granted {
                 Ok(())
             } else {
                 Err(("confirmed", "is confirmed, and the network lacks what it asked for"))
             }
         }
-        (_, Some(Fate::Pending { .. })) if has_effect => Err(("pending", "took effect, and waits for a person")),
-        (_, Some(Fate::Pending { code, .. })) if has_reason(asked, code, replay.refusal_of(request)) => Ok(()),
-        (_, Some(Fate::Pending { .. })) => Err(("pending", "waits for a person without a reason")),
+        (_, Some(OutboxResult::Pending { .. })) if has_effect => {
+            Err(("pending", "took effect, and waits for a person"))
+        }
+        (_, Some(OutboxResult::Pending { code, .. })) if has_reason(requested, code, replay.refusal_of(request)) => {
+            Ok(())
+        }
+        (_, Some(OutboxResult::Pending { .. })) => Err(("pending", "waits for a person without a reason")),
     }
 }
 
 /// Whether a request has a valid reason to be pending. A refusal in the audit trail is one, and the replay has checked it. A node
 /// also holds requests that build on a failed request, whose object it does not know, or that create an id which exists with
 /// other content.
-fn has_reason(asked: &Operation, code: u32, refusal: Option<u32>) -> bool {
-    let builds_on_a_failure = asked.clone().seen_mut().is_some_and(|seen| is_provisional(*seen));
+fn has_reason(requested: &Operation, code: u32, refusal: Option<u32>) -> bool {
+    let builds_on_a_failure = requested.clone().seen_mut().is_some_and(|seen| is_provisional(*seen));
     refusal.is_some() || builds_on_a_failure || matches!(code, refusal::EXISTS | refusal::UNKNOWN)
 }
 
 /// Checks that each clerk's requests take effect in outbox order, which is the order of its calls because a clerk makes one call
 /// at a time. A new booking always belongs to the clerk's own unit, so it queues behind the outbox even if its response is not
 /// provisional.
-fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
+fn check_order(calls: &[Call], replay: &Replay, breaks: &[OutboxBreak], findings: &mut Findings) {
     let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
     for call in calls.iter().filter(|call| call.opts_in) {
         let has_its_place = matches!(

@@ -31,9 +31,9 @@ pub(crate) fn is_followed(object_kind: &str) -> bool {
 
 /// The changes that one watching client has received. Clones share the list.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Screen(Arc<Mutex<Vec<Change>>>);
+pub(crate) struct WatchedChanges(Arc<Mutex<Vec<Change>>>);
 
-impl Screen {
+impl WatchedChanges {
     fn with<T>(&self, look: impl FnOnce(&mut Vec<Change>) -> T) -> T {
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }

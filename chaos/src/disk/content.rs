@@ -7,8 +7,8 @@
 //! power cut  none, the first few, or any of them ─► object, torn at borders of sectors
 //! ```
 
-use super::{Cut, Keep};
-use plantao_chaos_common::seed::Chance;
+use super::{PowerCutReport, SurvivalPolicy};
+use plantao_chaos_common::seed::SeededRng;
 use rustix::io::Errno;
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -31,12 +31,12 @@ pub(super) struct Content {
     length: u64,
     /// The length of the backing file.
     kept_length: u64,
-    waiting: Vec<Waiting>,
+    waiting: Vec<UnsyncedChange>,
     waiting_bytes: u64,
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct UnsyncedChange {
     change: Change,
     /// A sync of this change failed. The operating system then treats it as clean and never writes it.
     is_given_up: bool,
@@ -104,7 +104,7 @@ impl Content {
             let part = &mut bytes[..usize::try_from(below_end - at).map_err(|_| Errno::INVAL)?];
             File::open(&self.object).and_then(|file| file.read_exact_at(part, at)).map_err(below)?;
         }
-        for Waiting { change, .. } in &self.waiting {
+        for UnsyncedChange { change, .. } in &self.waiting {
             match change {
                 Change::Write { at: from, bytes: new } => {
                     let (first, last) = ((*from).max(at), (from + new.len() as u64).min(end));
@@ -143,7 +143,7 @@ impl Content {
     fn wait(&mut self, change: Change) -> Result<(), Errno> {
         self.waiting_bytes += change.size();
         let is_given_up = false;
-        self.waiting.push(Waiting { change, is_given_up });
+        self.waiting.push(UnsyncedChange { change, is_given_up });
         if self.waiting_bytes > WAITING_BYTES_MAX || self.waiting.len() > WAITING_MAX {
             self.write_back(self.waiting.len() / 2)?;
         }
@@ -185,7 +185,12 @@ impl Content {
     }
 
     /// Discards the unsynced changes, except those that `keep` lets survive.
-    pub(super) fn lose_power(&mut self, keep: Keep, chance: &mut Chance, cut: &mut Cut) -> Result<(), Errno> {
+    pub(super) fn lose_power(
+        &mut self,
+        keep: SurvivalPolicy,
+        rng: &mut SeededRng,
+        cut: &mut PowerCutReport,
+    ) -> Result<(), Errno> {
         let waiting = std::mem::take(&mut self.waiting);
         self.waiting_bytes = 0;
         let given_up = waiting.iter().filter(|waiting| waiting.is_given_up).count() as u64;
@@ -195,10 +200,10 @@ impl Content {
         if !changes.is_empty() {
             let mut object = Object::open(&self.object, self.kept_length)?;
             match keep {
-                Keep::Nothing => cut.lost += changes.len() as u64,
-                Keep::First => object.first_of(&changes, chance, cut)?,
-                Keep::Any => object.any_of(&changes, false, chance, cut)?,
-                Keep::Holes => object.any_of(&changes, true, chance, cut)?,
+                SurvivalPolicy::Nothing => cut.lost += changes.len() as u64,
+                SurvivalPolicy::First => object.first_of(&changes, rng, cut)?,
+                SurvivalPolicy::Any => object.any_of(&changes, false, rng, cut)?,
+                SurvivalPolicy::Holes => object.any_of(&changes, true, rng, cut)?,
             }
             self.kept_length = object.length;
         }
@@ -207,15 +212,15 @@ impl Content {
     }
 
     /// Flips one bit of the synced bytes. Returns `false` if there are none.
-    pub(super) fn flip(&self, chance: &mut Chance) -> Result<bool, Errno> {
+    pub(super) fn flip(&self, rng: &mut SeededRng) -> Result<bool, Errno> {
         if self.kept_length == 0 {
             return Ok(false);
         }
-        let at = chance.below(self.kept_length);
+        let at = rng.below(self.kept_length);
         let file = OpenOptions::new().read(true).write(true).open(&self.object).map_err(below)?;
         let mut byte = [0];
         file.read_exact_at(&mut byte, at).map_err(below)?;
-        byte[0] ^= 1 << chance.below(8);
+        byte[0] ^= 1 << rng.below(8);
         file.write_all_at(&byte, at).map_err(below)?;
         Ok(true)
     }
@@ -250,15 +255,15 @@ impl Object {
     }
 
     /// Applies a random prefix of `changes`, and a part of the next write that ends at a sector boundary.
-    fn first_of(&mut self, changes: &[Change], chance: &mut Chance, cut: &mut Cut) -> Result<(), Errno> {
-        let whole = usize::try_from(chance.below(changes.len() as u64 + 1)).unwrap_or(0);
+    fn first_of(&mut self, changes: &[Change], rng: &mut SeededRng, cut: &mut PowerCutReport) -> Result<(), Errno> {
+        let whole = usize::try_from(rng.below(changes.len() as u64 + 1)).unwrap_or(0);
         for change in &changes[..whole] {
             self.apply(change)?;
         }
         cut.kept += whole as u64;
         cut.lost += (changes.len() - whole) as u64;
         if let Some(Change::Write { at, bytes }) = changes.get(whole) {
-            let end = (at + chance.below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
+            let end = (at + rng.below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
             if let Some(part) = end.checked_sub(*at).filter(|part| *part > 0) {
                 self.put(*at, &bytes[..usize::try_from(part).map_err(|_| Errno::INVAL)?])?;
                 cut.torn += 1;
@@ -272,10 +277,10 @@ impl Object {
         &mut self,
         changes: &[Change],
         with_holes: bool,
-        chance: &mut Chance,
-        cut: &mut Cut,
+        rng: &mut SeededRng,
+        cut: &mut PowerCutReport,
     ) -> Result<(), Errno> {
-        let unit = if chance.percent(50) { SECTOR } else { PAGE };
+        let unit = if rng.percent(50) { SECTOR } else { PAGE };
         let was = self.length;
         let ends = changes.iter().map(|change| match change {
             Change::Write { at, bytes } => at + bytes.len() as u64,
@@ -283,12 +288,12 @@ impl Object {
         });
         let farthest = ends.max().unwrap_or(0).max(was);
         // Appended data survives up to a sector or page boundary, or to its end.
-        let reached = was + chance.below(farthest - was + unit);
+        let reached = was + rng.below(farthest - was + unit);
         let reached = if reached >= farthest { farthest } else { (reached / unit * unit).max(was) };
         for change in changes {
             let (mut kept, mut lost) = (false, false);
             match change {
-                Change::Length(_) if chance.percent(50) => {
+                Change::Length(_) if rng.percent(50) => {
                     self.apply(change)?;
                     kept = true;
                 }
@@ -299,7 +304,7 @@ impl Object {
                         let border = if place < was { was } else { u64::MAX };
                         let next = ((place / unit + 1) * unit).min(end).min(border);
                         let of = |place: u64| usize::try_from(place - at).unwrap_or(usize::MAX);
-                        let is_kept = if place < was || with_holes { chance.percent(50) } else { next <= reached };
+                        let is_kept = if place < was || with_holes { rng.percent(50) } else { next <= reached };
                         if is_kept {
                             self.put(place, &bytes[of(place)..of(next)])?;
                             kept = true;
@@ -316,8 +321,8 @@ impl Object {
                 _ => cut.lost += 1,
             }
         }
-        if self.length < farthest && chance.percent(30) {
-            let length = self.length + 1 + chance.below(farthest - self.length);
+        if self.length < farthest && rng.percent(30) {
+            let length = self.length + 1 + rng.below(farthest - self.length);
             self.apply(&Change::Length(length))?;
         }
         Ok(())

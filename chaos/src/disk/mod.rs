@@ -27,7 +27,7 @@ use store::Store;
 
 /// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Keep {
+pub(crate) enum SurvivalPolicy {
     /// No unsynced change survives.
     Nothing,
     /// Each file keeps a prefix of its changes, and the next change is torn. A prefix of all directory changes survives.
@@ -41,7 +41,7 @@ pub(crate) enum Keep {
 
 /// What a power cut did to unsynced changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Cut {
+pub(crate) struct PowerCutReport {
     /// The writes and length changes that were lost; the next field counts those that were kept.
     pub(crate) lost: u64,
     pub(crate) kept: u64,

@@ -2,7 +2,7 @@
 //! arrives here.
 
 use super::Disk;
-use super::store::{About, ROOT};
+use super::store::{Attributes, ROOT};
 use fuser::{
     Errno, FallocateFlags, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, LockOwner,
     Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry,
@@ -24,7 +24,7 @@ fn code(error: rustix::io::Errno) -> Errno {
     Errno::from_i32(error.raw_os_error())
 }
 
-fn attributes(about: About) -> FileAttr {
+fn attributes(about: Attributes) -> FileAttr {
     FileAttr {
         ino: INodeNo(about.inode),
         size: about.length,
@@ -45,7 +45,7 @@ fn attributes(about: About) -> FileAttr {
 }
 
 impl Mounted {
-    fn entry(reply: ReplyEntry, found: Result<About, rustix::io::Errno>) {
+    fn entry(reply: ReplyEntry, found: Result<Attributes, rustix::io::Errno>) {
         match found {
             Ok(about) => reply.entry(&TTL, &attributes(about), Generation(0)),
             Err(error) => reply.error(code(error)),

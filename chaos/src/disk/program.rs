@@ -53,11 +53,11 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
     say("ready")?;
     for line in std::io::stdin().lock().lines() {
         let Ok(line) = line else { break };
-        if say(&disk.obey(&line)).is_err() {
+        if say(&disk.execute(&line)).is_err() {
             break;
         }
     }
-    disk.obey("heal");
+    disk.execute("heal");
     unmount(&arguments.mount, UnmountFlags::DETACH).context("cannot unmount")?;
     let until = Instant::now() + END_MAX;
     while !serving.is_finished() {
@@ -68,7 +68,7 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let _ = serving.join();
     let Some(disk) = Arc::into_inner(disk) else { bail!("the disk is still in use") };
-    disk.into_store().leave(&arguments.mount).context("cannot leave what it held")
+    disk.into_store().export(&arguments.mount).context("cannot leave what it held")
 }
 
 fn say(line: &str) -> std::io::Result<()> {

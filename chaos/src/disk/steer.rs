@@ -1,7 +1,7 @@
 //! The line protocol that controls a disk. Each command line gets one response line: `ok`, or `no` with the reason.
 
 use super::faults::Call;
-use super::{Disk, Keep};
+use super::{Disk, SurvivalPolicy};
 use std::time::Duration;
 
 /// The help text that lists all commands.
@@ -22,7 +22,7 @@ show                           how many files, names and bytes wait, and how man
 
 impl Disk {
     /// Executes one command line, and returns the response line.
-    pub(super) fn obey(&self, line: &str) -> String {
+    pub(super) fn execute(&self, line: &str) -> String {
         let words: Vec<&str> = line.split_ascii_whitespace().collect();
         match self.order(&words) {
             Ok(told) => format!("ok {told}").trim_end().to_owned(),
@@ -35,10 +35,10 @@ impl Disk {
         match words {
             ["lose-power", keep] => {
                 let keep = match *keep {
-                    "nothing" => Keep::Nothing,
-                    "first" => Keep::First,
-                    "any" => Keep::Any,
-                    "holes" => Keep::Holes,
+                    "nothing" => SurvivalPolicy::Nothing,
+                    "first" => SurvivalPolicy::First,
+                    "any" => SurvivalPolicy::Any,
+                    "holes" => SurvivalPolicy::Holes,
                     other => return Err(format!("{other:?} is none of nothing, first, any, holes")),
                 };
                 let cut = self.state().store.lose_power(keep).map_err(|errno| errno.to_string())?;

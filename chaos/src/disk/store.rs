@@ -8,8 +8,8 @@
 //! A change to two directories survives in both or in neither. No change survives without its directory's older changes.
 
 use super::content::Content;
-use super::{Cut, Keep};
-use plantao_chaos_common::seed::Chance;
+use super::{PowerCutReport, SurvivalPolicy};
+use plantao_chaos_common::seed::SeededRng;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -21,7 +21,7 @@ use std::time::SystemTime;
 pub(super) const ROOT: u64 = 1;
 
 /// A directory entry: the inode number, whether it is a directory, and the name.
-pub(super) type Listed = (u64, bool, OsString);
+pub(super) type DirectoryEntry = (u64, bool, OsString);
 
 /// The files and directories of one disk.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ pub(super) struct Store {
     open: BTreeMap<u64, u64>,
     /// The next inode or handle number. Numbers are never reused.
     next: u64,
-    chance: Chance,
+    rng: SeededRng,
 }
 
 #[derive(Debug)]
@@ -54,7 +54,7 @@ type Names = BTreeMap<OsString, u64>;
 
 /// The attributes of a file or a directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct About {
+pub(super) struct Attributes {
     pub(super) inode: u64,
     pub(super) is_directory: bool,
     pub(super) mode: u32,
@@ -92,8 +92,8 @@ impl Store {
         let body = Body::Directory { live: Names::new(), kept: Names::new() };
         let root = Inode { mode: 0o700, changed: SystemTime::now(), body };
         let inodes = BTreeMap::from([(ROOT, root)]);
-        let chance = Chance::of(seed, 0x00d1_5c00);
-        Self { objects, inodes, waiting: Vec::new(), open: BTreeMap::new(), next: ROOT + 1, chance }
+        let rng = SeededRng::of(seed, 0x00d1_5c00);
+        Self { objects, inodes, waiting: Vec::new(), open: BTreeMap::new(), next: ROOT + 1, rng }
     }
 
     fn number(&mut self) -> u64 {
@@ -129,20 +129,20 @@ impl Store {
     }
 
     /// Looks up `name` in `directory`.
-    pub(super) fn find(&self, directory: u64, name: &OsStr) -> Result<About, Errno> {
+    pub(super) fn find(&self, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
         self.about(*self.names(directory)?.get(name).ok_or(Errno::NOENT)?)
     }
 
-    pub(super) fn about(&self, inode: u64) -> Result<About, Errno> {
+    pub(super) fn about(&self, inode: u64) -> Result<Attributes, Errno> {
         let found = self.inode(inode)?;
         let (is_directory, length) = match &found.body {
             Body::File(content) => (false, content.length()),
             Body::Directory { .. } => (true, 0),
         };
-        Ok(About { inode, is_directory, mode: found.mode, length, changed: found.changed })
+        Ok(Attributes { inode, is_directory, mode: found.mode, length, changed: found.changed })
     }
 
-    pub(super) fn list(&self, directory: u64) -> Result<Vec<Listed>, Errno> {
+    pub(super) fn list(&self, directory: u64) -> Result<Vec<DirectoryEntry>, Errno> {
         let names = self.names(directory)?.iter();
         names.map(|(name, inode)| Ok((*inode, self.about(*inode)?.is_directory, name.clone()))).collect()
     }
@@ -192,7 +192,7 @@ impl Store {
         name: &OsStr,
         mode: u32,
         is_directory: bool,
-    ) -> Result<About, Errno> {
+    ) -> Result<Attributes, Errno> {
         if self.names(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
@@ -208,7 +208,7 @@ impl Store {
     }
 
     /// Creates a hard link to a file.
-    pub(super) fn link(&mut self, inode: u64, directory: u64, name: &OsStr) -> Result<About, Errno> {
+    pub(super) fn link(&mut self, inode: u64, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
         if self.about(inode)?.is_directory {
             return Err(Errno::PERM);
         }
@@ -228,7 +228,7 @@ impl Store {
         Ok(())
     }
 
-    fn is_replaceable(&self, found: About, by_directory: bool) -> Result<(), Errno> {
+    fn is_replaceable(&self, found: Attributes, by_directory: bool) -> Result<(), Errno> {
         match (found.is_directory, by_directory) {
             (true, false) => Err(Errno::ISDIR),
             (false, true) => Err(Errno::NOTDIR),
@@ -361,16 +361,16 @@ impl Store {
     }
 
     /// Discards the unsynced changes, except those that `keep` lets survive, and closes all open files.
-    pub(super) fn lose_power(&mut self, keep: Keep) -> Result<Cut, Errno> {
-        let mut cut = Cut::default();
+    pub(super) fn lose_power(&mut self, keep: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
+        let mut cut = PowerCutReport::default();
         self.open.clear();
         for change in self.names_that_survive(keep, &mut cut) {
             self.apply(&change, true);
         }
-        let chance = &mut self.chance;
+        let rng = &mut self.rng;
         for inode in self.inodes.values_mut() {
             match &mut inode.body {
-                Body::File(content) => content.lose_power(keep, chance, &mut cut)?,
+                Body::File(content) => content.lose_power(keep, rng, &mut cut)?,
                 Body::Directory { live, kept } => live.clone_from(kept),
             }
         }
@@ -378,20 +378,20 @@ impl Store {
         Ok(cut)
     }
 
-    fn names_that_survive(&mut self, keep: Keep, cut: &mut Cut) -> Vec<Change> {
+    fn names_that_survive(&mut self, keep: SurvivalPolicy, cut: &mut PowerCutReport) -> Vec<Change> {
         let mut waiting = std::mem::take(&mut self.waiting);
         let all = waiting.len() as u64;
         match keep {
-            Keep::Nothing => waiting.clear(),
-            Keep::First => {
-                let count = self.chance.below(all + 1);
+            SurvivalPolicy::Nothing => waiting.clear(),
+            SurvivalPolicy::First => {
+                let count = self.rng.below(all + 1);
                 waiting.truncate(usize::try_from(count).unwrap_or(0));
             }
-            Keep::Any | Keep::Holes => {
+            SurvivalPolicy::Any | SurvivalPolicy::Holes => {
                 let mut ended: BTreeSet<u64> = BTreeSet::new();
                 waiting.retain(|change| {
                     let directories = change.directories();
-                    let is_kept = !directories.iter().any(|at| ended.contains(at)) && self.chance.percent(70);
+                    let is_kept = !directories.iter().any(|at| ended.contains(at)) && self.rng.percent(70);
                     if !is_kept {
                         ended.extend(directories);
                     }
@@ -427,9 +427,9 @@ impl Store {
         let cold = self.inodes.iter().filter(|(_, inode)| matches!(&inode.body, Body::File(it) if it.is_synced()));
         let cold: Vec<u64> = cold.map(|(inode, _)| *inode).collect();
         for _ in 0..cold.len() {
-            let Some(inode) = self.chance.one_of(&cold) else { return Ok(false) };
+            let Some(inode) = self.rng.one_of(&cold) else { return Ok(false) };
             if let Some(Inode { body: Body::File(content), .. }) = self.inodes.get(inode)
-                && content.flip(&mut self.chance)?
+                && content.flip(&mut self.rng)?
             {
                 return Ok(true);
             }
@@ -439,24 +439,24 @@ impl Store {
 
     /// Flips one bit in a read buffer. The stored data stays intact.
     pub(super) fn spoil(&mut self, bytes: &mut [u8]) {
-        let at = self.chance.below(bytes.len() as u64);
+        let at = self.rng.below(bytes.len() as u64);
         if let Some(byte) = usize::try_from(at).ok().and_then(|at| bytes.get_mut(at)) {
-            *byte ^= 1 << self.chance.below(8);
+            *byte ^= 1 << self.rng.below(8);
         }
     }
 
     /// Returns a random delay from `least` to `most` milliseconds.
     pub(super) fn delay_ms(&mut self, least: u64, most: u64) -> u64 {
-        least + self.chance.below(most.saturating_sub(least) + 1)
+        least + self.rng.below(most.saturating_sub(least) + 1)
     }
 
     /// Exports everything that programs see into `directory` as plain files, and consumes the store.
-    pub(super) fn leave(mut self, directory: &Path) -> Result<(), Errno> {
+    pub(super) fn export(mut self, directory: &Path) -> Result<(), Errno> {
         self.sync_all()?;
-        self.leave_directory(ROOT, directory)
+        self.export_directory(ROOT, directory)
     }
 
-    fn leave_directory(&self, from: u64, to: &Path) -> Result<(), Errno> {
+    fn export_directory(&self, from: u64, to: &Path) -> Result<(), Errno> {
         for (inode, is_directory, name) in self.list(from)? {
             let path = to.join(name);
             match &self.inode(inode)?.body {
@@ -464,7 +464,7 @@ impl Store {
                 Body::Directory { .. } => {
                     debug_assert!(is_directory);
                     fs::create_dir(&path).map_err(|_| Errno::IO)?;
-                    self.leave_directory(inode, &path)?;
+                    self.export_directory(inode, &path)?;
                 }
             }
         }

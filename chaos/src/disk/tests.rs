@@ -4,8 +4,8 @@
 
 use super::mount::Mounted;
 use super::store::ROOT;
-use super::{Cut, Disk, Keep};
-use plantao_chaos_common::seed::Chance;
+use super::{Disk, PowerCutReport, SurvivalPolicy};
+use plantao_chaos_common::seed::SeededRng;
 use plantao_domain::audit::Object;
 use plantao_domain::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
 use plantao_node_base::entropy::SystemEntropy;
@@ -29,7 +29,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const ALL: [Keep; 4] = [Keep::Nothing, Keep::First, Keep::Any, Keep::Holes];
+const ALL: [SurvivalPolicy; 4] =
+    [SurvivalPolicy::Nothing, SurvivalPolicy::First, SurvivalPolicy::Any, SurvivalPolicy::Holes];
 
 /// Returns an empty disk and the directory of its backing files.
 fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
@@ -79,7 +80,7 @@ impl Disk {
         self.change(|store| store.rename((from.0, OsStr::new(from.1)), (to.0, OsStr::new(to.1)), true)).unwrap();
     }
 
-    fn cut(&self, keep: Keep) -> Cut {
+    fn cut(&self, keep: SurvivalPolicy) -> PowerCutReport {
         self.state().store.lose_power(keep).unwrap()
     }
 }
@@ -90,7 +91,7 @@ fn file_data_and_names_need_separate_syncs() {
     disk.put_durably(ROOT, "both", b"both");
     let bytes_only = disk.put(ROOT, "bytes only", b"bytes");
     disk.sync(bytes_only).unwrap();
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     assert_eq!(disk.all_of(ROOT, "both").unwrap(), b"both");
     assert_eq!(disk.all_of(ROOT, "bytes only"), Err(Errno::NOENT));
     assert_eq!(disk.read(bytes_only, 0, 9), Err(Errno::IO), "what was open before is not afterwards");
@@ -98,7 +99,7 @@ fn file_data_and_names_need_separate_syncs() {
     disk.put(ROOT, "name only", b"bytes");
     disk.sync_directory(ROOT).unwrap();
     assert_eq!(disk.all_of(ROOT, "name only").unwrap(), b"bytes");
-    let cut = disk.cut(Keep::Nothing);
+    let cut = disk.cut(SurvivalPolicy::Nothing);
     assert_eq!((disk.all_of(ROOT, "name only").unwrap().len(), cut.lost), (0, 1));
     // The backing directory holds exactly the surviving files.
     let mut left: Vec<Vec<u8>> =
@@ -122,7 +123,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
             let now = disk.all_of(ROOT, "now").unwrap();
             let next = disk.all_of(ROOT, "next").is_ok();
             assert!((now == b"old") || (now == b"new" && !next), "seed {seed} {keep:?}: {now:?} {next}");
-            *seen.entry((keep == Keep::Nothing, now)).or_insert(0) += 1;
+            *seen.entry((keep == SurvivalPolicy::Nothing, now)).or_insert(0) += 1;
         }
     }
     assert_eq!(seen.remove(&(true, b"new".to_vec())), None);
@@ -133,7 +134,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
     disk.put_durably(ROOT, "next", b"new");
     disk.rename((ROOT, "next"), (ROOT, "now"));
     disk.sync_directory(ROOT).unwrap();
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     assert_eq!((disk.all_of(ROOT, "now").unwrap(), disk.all_of(ROOT, "next")), (b"new".to_vec(), Err(Errno::NOENT)));
 }
 
@@ -178,9 +179,9 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
         }
         // The unsynced writes partly overwrite existing bytes and partly append.
         disk.write(handle, 0, &[9; 700]).unwrap();
-        let keep = [Keep::First, Keep::Any, Keep::Holes][seed as usize % 3];
+        let keep = [SurvivalPolicy::First, SurvivalPolicy::Any, SurvivalPolicy::Holes][seed as usize % 3];
         let cut = disk.cut(keep);
-        assert_eq!(cut.kept + cut.torn + cut.lost, if keep == Keep::First { 5 + cut.torn } else { 5 });
+        assert_eq!(cut.kept + cut.torn + cut.lost, if keep == SurvivalPolicy::First { 5 + cut.torn } else { 5 });
         let left = disk.all_of(ROOT, "log").unwrap();
         assert!(
             left[..700].iter().all(|byte| [1, 9].contains(byte)),
@@ -190,20 +191,20 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
         let zeros_from = left.iter().position(|byte| *byte == 0).unwrap_or(left.len());
         for (at, byte) in left.iter().enumerate().skip(700) {
             let written = 2 + ((at - 700) / 3_000) as u8;
-            assert!(*byte == written || (*byte == 0 && keep != Keep::First), "seed {seed}: {byte} at {at}");
-            // Appended data survives as a prefix followed by zeros, except with `Keep::Holes`.
-            assert!(keep == Keep::Holes || at < zeros_from || *byte == 0, "seed {seed}: {at}");
+            assert!(*byte == written || (*byte == 0 && keep != SurvivalPolicy::First), "seed {seed}: {byte} at {at}");
+            // Appended data survives as a prefix followed by zeros, except with `SurvivalPolicy::Holes`.
+            assert!(keep == SurvivalPolicy::Holes || at < zeros_from || *byte == 0, "seed {seed}: {at}");
             // Each sector of a write survives entirely or not at all.
             if at > 700 && at % 512 != 0 && (at - 700) % 3_000 != 0 {
                 assert_eq!(left[at - 1] == 0, *byte == 0, "seed {seed}: {at}");
             }
         }
-        if keep == Keep::First {
+        if keep == SurvivalPolicy::First {
             assert!((left.len() - 700).is_multiple_of(3_000) || left.len().is_multiple_of(512), "{}", left.len());
         }
         torn += cut.torn;
-        holes += u64::from(keep == Keep::Holes && left.contains(&0));
-        tails += u64::from(keep == Keep::Any && left.contains(&0));
+        holes += u64::from(keep == SurvivalPolicy::Holes && left.contains(&0));
+        tails += u64::from(keep == SurvivalPolicy::Any && left.contains(&0));
     }
     assert!(torn > 20 && holes > 20 && tails > 5, "{torn} {holes} {tails}");
 }
@@ -215,7 +216,7 @@ fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
     disk.put_durably(ROOT, "log", b"one");
     let handle = disk.open_at(ROOT, "log").unwrap();
     disk.write(handle, 3, b"two").unwrap();
-    assert_eq!(disk.obey("fail sync 1"), "ok");
+    assert_eq!(disk.execute("fail sync 1"), "ok");
     assert_eq!(disk.sync(handle), Err(Errno::IO));
     disk.write(handle, 6, b"three").unwrap();
     disk.sync(handle).unwrap();
@@ -227,24 +228,24 @@ fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
 }
 
 #[test]
-fn the_nth_call_of_a_kind_fails_and_no_other() {
+fn injected_disk_fault_fails_only_the_nth_call_of_its_kind() {
     let (disk, _objects) = disk(1);
     let handle = disk.put(ROOT, "file", b"12345");
-    disk.obey("fail write 2");
+    disk.execute("fail write 2");
     disk.write(handle, 0, b"a").unwrap();
     disk.sync(handle).unwrap();
     assert_eq!(disk.write(handle, 0, b"b"), Err(Errno::IO));
     disk.write(handle, 0, b"c").unwrap();
     assert_eq!(disk.all_of(ROOT, "file").unwrap(), b"c2345");
-    disk.obey("fail read 1");
+    disk.execute("fail read 1");
     assert_eq!((disk.read(handle, 0, 9), disk.read(handle, 0, 1)), (Err(Errno::IO), Ok(b"c".to_vec())));
-    disk.obey("fail name 1");
+    disk.execute("fail name 1");
     assert_eq!(disk.change(|store| store.resize(1, 0)), Err(Errno::IO));
-    assert_eq!(disk.obey("heal"), "ok met=3");
+    assert_eq!(disk.execute("heal"), "ok met=3");
     assert!(
         ["fail", "fail sleep 1", "lose-power all", "stall 1", "room x", ""]
             .iter()
-            .all(|it| { disk.obey(it).starts_with("no ") })
+            .all(|it| { disk.execute(it).starts_with("no ") })
     );
 }
 
@@ -252,15 +253,15 @@ fn the_nth_call_of_a_kind_fails_and_no_other() {
 fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
     let (disk, _objects) = disk(1);
     disk.put_durably(ROOT, "before", b"honest");
-    disk.obey("lie");
+    disk.execute("lie");
     disk.put_durably(ROOT, "after", b"lied");
     assert_eq!(disk.all_of(ROOT, "after").unwrap(), b"lied");
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     assert_eq!(disk.all_of(ROOT, "before").unwrap(), b"honest");
     assert_eq!(disk.all_of(ROOT, "after"), Err(Errno::NOENT));
-    disk.obey("heal");
+    disk.execute("heal");
     disk.put_durably(ROOT, "after", b"kept");
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     assert_eq!(disk.all_of(ROOT, "after").unwrap(), b"kept");
 }
 
@@ -268,17 +269,17 @@ fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
 fn full_and_read_only_disks_refuse_changes() {
     let (disk, _objects) = disk(1);
     let handle = disk.put(ROOT, "file", b"12345");
-    disk.obey("room 4");
+    disk.execute("room 4");
     disk.write(handle, 5, b"6789").unwrap();
     assert_eq!(disk.write(handle, 9, b"0"), Err(Errno::NOSPC));
     assert_eq!(disk.change(|store| store.create(ROOT, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
     disk.sync(handle).unwrap();
-    disk.obey("heal");
-    disk.obey("read-only");
+    disk.execute("heal");
+    disk.execute("read-only");
     assert_eq!(disk.write(handle, 0, b"x"), Err(Errno::ROFS));
     assert_eq!(disk.change(|store| store.remove(ROOT, OsStr::new("file"), false)), Err(Errno::ROFS));
     assert_eq!(disk.all_of(ROOT, "file").unwrap(), b"123456789");
-    assert_eq!(disk.obey("heal"), "ok met=2");
+    assert_eq!(disk.execute("heal"), "ok met=2");
 }
 
 #[test]
@@ -286,10 +287,10 @@ fn spoil_corrupts_one_read_and_flip_corrupts_the_file() {
     let (disk, _objects) = disk(3);
     disk.put_durably(ROOT, "file", &[0; 100]);
     let ones = |bytes: &[u8]| bytes.iter().map(|byte| byte.count_ones()).sum::<u32>();
-    disk.obey("spoil 2");
+    disk.execute("spoil 2");
     let read = |_| ones(&disk.all_of(ROOT, "file").unwrap());
     assert_eq!([0, 1, 2].map(read), [0, 1, 0]);
-    assert_eq!(disk.obey("flip"), "ok flipped=1");
+    assert_eq!(disk.execute("flip"), "ok flipped=1");
     assert_eq!([0, 1, 2].map(read), [1, 1, 1]);
 }
 
@@ -297,18 +298,18 @@ fn spoil_corrupts_one_read_and_flip_corrupts_the_file() {
 fn stalled_call_resumes_when_the_disk_is_healed() {
     let (disk, _objects) = disk(1);
     let handle = disk.put(ROOT, "file", b"12345");
-    disk.obey("stall 600000 sync");
+    disk.execute("stall 600000 sync");
     disk.write(handle, 0, b"x").unwrap();
     std::thread::scope(|scope| {
         let syncing = scope.spawn(|| disk.sync(handle));
-        while disk.obey("show") != "ok files=1 names=1 bytes=6 met=1" {
+        while disk.execute("show") != "ok files=1 names=1 bytes=6 met=1" {
             std::thread::sleep(Duration::from_millis(1));
         }
         assert!(!syncing.is_finished());
-        disk.obey("heal");
+        disk.execute("heal");
         syncing.join().unwrap().unwrap();
     });
-    disk.obey("stall 1 all");
+    disk.execute("stall 1 all");
     let begun = Instant::now();
     disk.sync(handle).unwrap();
     assert!(begun.elapsed() >= Duration::from_millis(1));
@@ -348,13 +349,13 @@ fn plain(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 }
 
 /// Makes one random change in `at`. The same generator state makes the same change in any directory.
-fn shake(at: &Path, chance: &mut Chance) {
+fn shake(at: &Path, rng: &mut SeededRng) {
     let names = ["a", "b", "c", "d/a", "d/b", "e/a", "e/b"];
-    let path = at.join(chance.one_of(&names).unwrap());
-    let place = chance.below(9_000);
-    let bytes = vec![1 + chance.below(255) as u8; chance.below(5_000) as usize];
-    let other = at.join(chance.one_of(&names).unwrap());
-    match chance.below(7) {
+    let path = at.join(rng.one_of(&names).unwrap());
+    let place = rng.below(9_000);
+    let bytes = vec![1 + rng.below(255) as u8; rng.below(5_000) as usize];
+    let other = at.join(rng.one_of(&names).unwrap());
+    match rng.below(7) {
         0 => drop(fs::create_dir(at.join(if place.is_multiple_of(2) { "d" } else { "e" }))),
         1 => drop(fs::remove_file(path)),
         2 => drop(fs::rename(path, other)),
@@ -409,21 +410,21 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     fs::create_dir(&plain_at).unwrap();
     let Some((disk, at, serving)) = mount(places.path(), 1) else { return };
 
-    let mut chance = Chance::of(1, 33);
+    let mut rng = SeededRng::of(1, 33);
     for round in 0..6 {
         for _ in 0..120 {
-            let mut same = chance.clone();
-            shake(&plain_at, &mut chance);
+            let mut same = rng.clone();
+            shake(&plain_at, &mut rng);
             shake(&at, &mut same);
         }
         let before = plain(&plain_at);
         assert_eq!(plain(&at), before, "round {round}");
         sync_everything(&at);
         for _ in 0..20 {
-            shake(&at, &mut chance);
+            shake(&at, &mut rng);
         }
         assert_ne!(plain(&at), before, "round {round}");
-        disk.cut(Keep::Nothing);
+        disk.cut(SurvivalPolicy::Nothing);
         assert_eq!(plain(&at), before, "round {round}: a power cut leaves what was synced");
     }
 
@@ -435,17 +436,17 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     file.lock().unwrap();
     let other = File::open(at.join("appended")).unwrap();
     assert!(matches!(other.try_lock(), Err(std::fs::TryLockError::WouldBlock)));
-    disk.obey("room 0");
+    disk.execute("room 0");
     assert_eq!(file.write_all(b"x").unwrap_err().kind(), ErrorKind::StorageFull);
     assert_eq!(rustix::fs::statvfs(&at).unwrap().f_bavail, 0);
-    disk.obey("heal");
-    disk.obey("fail sync 1");
+    disk.execute("heal");
+    disk.execute("fail sync 1");
     assert_eq!(file.sync_data().unwrap_err().raw_os_error(), Some(Errno::IO.raw_os_error()));
-    disk.obey("heal");
+    disk.execute("heal");
     rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 5_000).unwrap();
     assert_eq!(file.metadata().unwrap().len(), 5_000);
     // A handle that was opened before a power cut no longer works.
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     let mut read = Vec::new();
     assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
     drop((file, other));
@@ -457,7 +458,7 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
 fn disk_contents_are_exported_to_a_plain_directory_at_the_end() {
     let ((disk, _objects), left) = (disk(2), tempfile::tempdir().unwrap());
     disk.put(ROOT, "left", b"bytes");
-    disk.into_store().leave(left.path()).unwrap();
+    disk.into_store().export(left.path()).unwrap();
     assert_eq!(plain(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));
 }
 
@@ -483,9 +484,9 @@ impl RowSeal for PlainSeal {
 #[test]
 fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
     for (engine, keeps) in [
-        (EngineKind::Fjall, &[Keep::Nothing, Keep::First]),
+        (EngineKind::Fjall, &[SurvivalPolicy::Nothing, SurvivalPolicy::First]),
         // Sled's unsynced in-place writes may be torn, and then sled may fail to open. The log restores the rows in that case.
-        (EngineKind::Sled, &[Keep::Nothing, Keep::Nothing]),
+        (EngineKind::Sled, &[SurvivalPolicy::Nothing, SurvivalPolicy::Nothing]),
     ] {
         for (seed, keep) in (0..12).zip(keeps.iter().cycle()) {
             let places = tempfile::tempdir().unwrap();
@@ -547,7 +548,7 @@ async fn log_persists_data_of_a_failed_sync_before_appending_more() {
         for index in 0..10 {
             append(&log, index).await.unwrap();
         }
-        assert_eq!(disk.obey("fail sync 1"), "ok");
+        assert_eq!(disk.execute("fail sync 1"), "ok");
         assert!(append(&log, 10).await.is_err());
         drop(log);
         let log = open();
@@ -555,7 +556,7 @@ async fn log_persists_data_of_a_failed_sync_before_appending_more() {
         for index in 11..20 {
             append(&log, index).await.unwrap();
         }
-        assert_eq!(disk.obey("fail sync 1"), "ok");
+        assert_eq!(disk.execute("fail sync 1"), "ok");
         let vote = Ballot { term: 3, node: 1, committed: false };
         assert!(log.save_vote(vote).await.is_err());
         drop(log);
@@ -586,7 +587,7 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
         })
         .unwrap()
     };
-    let read = || journal::Read {
+    let read = || journal::ReadEvent {
         actor: Actor { id: ActorId::from_bytes([1; 16]), role: Role::Clinician, unit: None, through: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
@@ -595,13 +596,13 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     };
     let journal = open();
     journal.note(read()).await.unwrap();
-    assert_eq!(disk.obey("fail sync 1"), "ok");
+    assert_eq!(disk.execute("fail sync 1"), "ok");
     assert_eq!(journal.note(read()).await, Err(NoteError::Broken));
     drop(journal);
     let journal = open();
     assert_eq!(journal.backlog().borrow().written, 2, "it is read from memory");
     journal.note(read()).await.unwrap();
-    disk.cut(Keep::Nothing);
+    disk.cut(SurvivalPolicy::Nothing);
     drop(journal);
     let journal = open();
     assert_eq!(journal.after(0, 10).unwrap().len(), 3);

@@ -1,7 +1,7 @@
 //! The ways in which a server can be degraded, and seeded pairs of such faults.
 
 use clap::ValueEnum;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
@@ -124,9 +124,9 @@ pub(super) fn all() -> Vec<Fault> {
 /// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
 /// intermittent fault comes last, so that it overlaps the other fault.
 pub(super) fn pair(seed: u64) -> [Fault; 2] {
-    let (all, mut chance) = (all(), Chance::of(seed, 0));
+    let (all, mut rng) = (all(), SeededRng::of(seed, 0));
     loop {
-        let (Some(&first), Some(&second)) = (chance.one_of(&all), chance.one_of(&all)) else { continue };
+        let (Some(&first), Some(&second)) = (rng.one_of(&all), rng.one_of(&all)) else { continue };
         if !first.excludes(second) && !second.excludes(first) {
             let mut pair =
                 if first.at == second.at && second.ailment.restarts() { [second, first] } else { [first, second] };

@@ -8,8 +8,8 @@ use crate::process::cuts::Cuts;
 use crate::process::site::{HEALTHY, Site};
 use crate::relay::Relay;
 use anyhow::Context as _;
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{Standing, beside};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{Workspace, find_program};
 use plantao_chaos_common::operator::{Operator, command};
 use plantao_client::identity::{self, Scope};
 use plantao_client::retry::RetryPolicy;
@@ -89,7 +89,7 @@ pub(super) struct Clinic {
     pub(super) servers: Servers,
     pub(super) prometheus: Prometheus,
     pub(super) operator: Operator,
-    desk: Desk,
+    desk: BookingClient,
     /// For each unit, a client that knows only that unit's node.
     programs: Vec<Cluster>,
     cuts: Cuts,
@@ -97,10 +97,11 @@ pub(super) struct Clinic {
 }
 
 impl Clinic {
-    pub(super) async fn open(standing: &Standing, settings: &[String]) -> anyhow::Result<Self> {
-        let tool = |name| beside(Some(&standing.program.with_file_name(name)), name, "--program");
+    pub(super) async fn open(standing: &Workspace, settings: &[String]) -> anyhow::Result<Self> {
+        let tool = |name| find_program(Some(&standing.program.with_file_name(name)), name, "--program");
         let (plantao, page_program) = (tool("plantao")?, tool("plantao-web")?);
-        let mut site = Site::able_to(&[Kind::Delay, Kind::DiskStall, Kind::Clock], standing, "chaos half-dead").await?;
+        let mut site =
+            Site::start_for_faults(&[Kind::Delay, Kind::DiskStall, Kind::Clock], standing, "chaos half-dead").await?;
         let wires = site.wires()?;
         let zone = NODES.into_iter().enumerate().map(|(at, name)| (name, wires.address(at))).collect();
         let servers = Servers::start(wires.own_address(), zone).await.context("cannot serve names and mail")?;
@@ -118,7 +119,7 @@ impl Clinic {
         let policy = RetryPolicy { write_lifetime: PATIENCE, attempt_timeout: PATIENCE, ..RetryPolicy::default() };
         let own = |at: usize| cluster.with_policy(policy.clone()).only(&site.network.nodes()[at].public());
         let programs = UNITS.into_iter().map(own).collect::<Option<_>>().context("a unit without an endpoint")?;
-        let desk = Desk::open(cluster).await?;
+        let desk = BookingClient::open(cluster).await?;
         let prometheus = Prometheus::start(&site.network.directory().join("prometheus"), scraped)?;
         let pages = [None, None];
         let mut clinic = Self {

@@ -14,7 +14,7 @@ mod views;
 
 use ailments::{Ailment, Fault};
 use clinic::Clinic;
-use plantao_chaos_common::ground::{Ground, Standing, exit, say, until_signal, yes};
+use plantao_chaos_common::ground::{CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
 use serde::Serialize;
 use statements::Verdict;
 use std::process::ExitCode;
@@ -35,7 +35,7 @@ pub(crate) struct HalfDead {
     #[arg(long)]
     without_explanations: bool,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 #[derive(Debug, Serialize)]
@@ -75,11 +75,11 @@ impl HalfDead {
 }
 
 pub(crate) async fn run(arguments: &HalfDead) -> anyhow::Result<ExitCode> {
-    let standing = arguments.ground.stand()?;
+    let standing = arguments.common.workspace()?;
     until_signal(measure(arguments, &standing)).await
 }
 
-async fn measure(arguments: &HalfDead, standing: &Standing) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &HalfDead, standing: &Workspace) -> anyhow::Result<ExitCode> {
     say("centro leads at first. For each unit: its longest wait for a confirmed booking.");
     say(&format!("{:<52} {:>8} {:>8}  {:<6} statements", "faults", "centro", "jardins", "spares"));
     let mut trials = Vec::new();
@@ -91,8 +91,8 @@ async fn measure(arguments: &HalfDead, standing: &Standing) -> anyhow::Result<Ex
         trials.push(trial);
     }
     let held = trials.iter().all(|trial| trial.verdict.broken.is_empty());
-    say(&format!("what the product said was true in {} trials: {}", trials.len(), yes(held)));
-    arguments.ground.write(&Figures { schema_version: 1, trials, held })?;
+    say(&format!("what the product said was true in {} trials: {}", trials.len(), pass_or_fail(held)));
+    arguments.common.write(&Figures { schema_version: 1, trials, held })?;
     Ok(exit(held))
 }
 
@@ -100,7 +100,11 @@ fn tell(Trial { faults, verdict }: &Trial) {
     let wait =
         |ms: Option<u64>| ms.map_or_else(|| "never".to_owned(), |ms| format!("{}.{} s", ms / 1_000, ms % 1_000 / 100));
     let [centro, jardins] = verdict.longest_wait_ms.map(wait);
-    say(&format!("{faults:<52} {centro:>8} {jardins:>8}  {:<6} {}", verdict.may_lose, yes(verdict.broken.is_empty())));
+    say(&format!(
+        "{faults:<52} {centro:>8} {jardins:>8}  {:<6} {}",
+        verdict.may_lose,
+        pass_or_fail(verdict.broken.is_empty())
+    ));
     verdict.found.iter().for_each(|kind| say(&format!("  found: {kind}")));
     verdict.broken.iter().for_each(|broken| say(&format!("  {broken}")));
 }

@@ -54,17 +54,17 @@ impl FaultScenario {
 
 /// How one bug is caught.
 #[derive(Clone, Copy)]
-pub(super) struct Trap {
+pub(super) struct BugDetection {
     /// The name of the check that must report the violation.
     pub(super) check: &'static str,
-    pub(super) weather: FaultScenario,
+    pub(super) scenario: FaultScenario,
     /// The seed that last caught the bug, which runs first. If a change to the node makes it miss, the search only takes longer.
     pub(super) seed: u64,
 }
 
-impl Trap {
+impl BugDetection {
     pub(super) const fn of(bug: Bug) -> Self {
-        let (check, weather, seed) = match bug {
+        let (check, scenario, seed) = match bug {
             // Consensus
             Bug::AckBeforeFlush => ("durable majority", FaultScenario::STORM, 1),
             Bug::VoteNotSaved => ("durable votes", FaultScenario::STORM, 1),
@@ -135,6 +135,6 @@ impl Trap {
             Bug::OutboxNotSynced => ("outbox lost", FaultScenario::CUTS_AND_POWER, 1),
             Bug::ContentNotSealed => ("plaintext", FaultScenario::CALM, 1),
         };
-        Self { check, weather, seed }
+        Self { check, scenario, seed }
     }
 }

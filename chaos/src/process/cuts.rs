@@ -94,15 +94,15 @@ mod tests {
 
     #[test]
     fn link_faults_add_cuts_and_a_kill_adds_none() {
-        use crate::faults::Whom;
+        use crate::faults::FaultTarget;
         let of = |faults: &[Fault]| {
             let mut cuts = Cuts::default();
             faults.iter().for_each(|fault| cuts.add(fault, &[1], 3));
             cuts
         };
-        assert_eq!(of(&[Fault::Kill(Whom::Node(1))]), Cuts::default());
+        assert_eq!(of(&[Fault::Kill(FaultTarget::Node(1))]), Cuts::default());
         assert_eq!(of(&[Fault::OneWay { from: 2, to: 0 }]).pairs, [(2, 0)].into());
-        assert_eq!(of(&[Fault::Isolate(Whom::Node(1))]).pairs, [(0, 1), (1, 0), (1, 2), (2, 1)].into());
+        assert_eq!(of(&[Fault::Isolate(FaultTarget::Node(1))]).pairs, [(0, 1), (1, 0), (1, 2), (2, 1)].into());
         let (light, heavy) = (Fault::Loss { percent: 2 }, Fault::Loss { percent: 30 });
         assert_eq!(of(&[heavy, light]).loss_percent, 30);
         let (near, far) = (Fault::Delay { least_ms: 5, most_ms: 20 }, Fault::Delay { least_ms: 50, most_ms: 200 });

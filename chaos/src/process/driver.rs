@@ -1,17 +1,17 @@
 //! Injects the scheduled faults into real processes, and undoes each fault when it ends.
 
-use super::Place;
+use super::RealWorld;
 use super::cuts::Cuts;
-use super::mending::{Copied, RepairState};
-use super::mishaps::{PeerEndpoint, Twin};
+use super::mending::{DirectoryCopy, RepairState};
+use super::mishaps::{ClonedNode, PeerEndpoint};
 use super::nat::{self, Layout};
 use super::site::Site;
-use crate::checks::{Findings, Lie};
-use crate::faults::{DiskCall, Fault, Kept, Planned, Whom};
+use crate::checks::{FakedSyncPeriod, Findings};
+use crate::faults::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
 use crate::run::Span;
 use crate::workload::World;
 use anyhow::Context;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::ConnectOptions;
 use plantao_proto::admin::v1 as admin;
 use rustix::process::{Pid, Signal, kill_process};
@@ -41,9 +41,9 @@ enum Step {
 /// Drives the faults of one run.
 pub(super) struct Driver<'a> {
     pub(super) site: &'a mut Site,
-    pub(super) place: &'a Place,
+    pub(super) place: &'a RealWorld,
     began_ns: u64,
-    planned: Vec<Planned>,
+    planned: Vec<PlannedFault>,
     /// The faults whose start time has passed, by their index in the plan.
     spans: BTreeMap<usize, Span>,
     /// The active faults, by their index in the plan. The value is `false` while a flapping link is up.
@@ -54,12 +54,12 @@ pub(super) struct Driver<'a> {
     /// Counters for the report: the fate of unsynced changes at power cuts, and the disk calls that hit a fault.
     pub(super) disks: BTreeMap<String, u64>,
     cuts: Cuts,
-    pub(super) mending: RepairState,
-    twin: Option<Twin>,
+    pub(super) repair: RepairState,
+    twin: Option<ClonedNode>,
     /// Describes each time that the cluster had no leader although the fault was over.
     pub(super) leaderless: Vec<String>,
     /// Random source for details of faults, such as the bit that flips.
-    chance: Chance,
+    rng: SeededRng,
     memory_bytes: u64,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct Driver<'a> {
 pub(super) struct DriverResults {
     pub(super) spans: Vec<Span>,
     /// The periods in which a node's disk lost durable data.
-    pub(super) lies: Vec<Lie>,
+    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
     /// The peak resident memory of any node.
     pub(super) memory_bytes: u64,
     /// Counters of disk faults.
@@ -75,7 +75,7 @@ pub(super) struct DriverResults {
 }
 
 impl<'a> Driver<'a> {
-    pub(super) fn new(site: &'a mut Site, place: &'a Place, planned: Vec<Planned>, chance: Chance) -> Self {
+    pub(super) fn new(site: &'a mut Site, place: &'a RealWorld, planned: Vec<PlannedFault>, rng: SeededRng) -> Self {
         Self {
             began_ns: place.now_ns(),
             site,
@@ -87,18 +87,18 @@ impl<'a> Driver<'a> {
             paused: BTreeSet::new(),
             disks: BTreeMap::new(),
             cuts: Cuts::default(),
-            mending: RepairState::default(),
+            repair: RepairState::default(),
             twin: None,
             leaderless: Vec::new(),
-            chance,
+            rng,
             memory_bytes: 0,
         }
     }
 
     /// Begins and ends each planned fault at its scheduled time.
-    pub(super) async fn unfold(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
+    pub(super) async fn run_schedule(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
         let mut steps = Vec::new();
-        for (nth, Planned { from_ms, to_ms, fault }) in self.planned.iter().enumerate() {
+        for (nth, PlannedFault { from_ms, to_ms, fault }) in self.planned.iter().enumerate() {
             steps.extend([(*from_ms, Step::Begin(nth)), (*to_ms, Step::End(nth))]);
             if let Fault::Flap { every_ms, .. } = fault {
                 let times = (from_ms + every_ms..*to_ms).step_by(usize::try_from(*every_ms)?);
@@ -129,7 +129,7 @@ impl<'a> Driver<'a> {
             self.end(nth).await?;
         }
         let (mended, failed) = (Instant::now() + MENDED_MAX, "members");
-        while self.mending.is_under_way {
+        while self.repair.is_under_way {
             self.look(findings).await;
             if let Err(error) = self.mend().await {
                 findings.add(failed, format!("{error:#}"));
@@ -155,8 +155,8 @@ impl<'a> Driver<'a> {
     }
 
     pub(super) fn conclude(self) -> DriverResults {
-        let Self { spans, mending, memory_bytes, disks, .. } = self;
-        DriverResults { spans: spans.into_values().collect(), lies: mending.lies, memory_bytes, disks }
+        let Self { spans, repair, memory_bytes, disks, .. } = self;
+        DriverResults { spans: spans.into_values().collect(), faked_syncs: repair.faked_syncs, memory_bytes, disks }
     }
 
     async fn wait(&mut self, at_ms: u64, findings: &mut Findings) -> anyhow::Result<()> {
@@ -206,7 +206,7 @@ impl<'a> Driver<'a> {
     async fn begin(&mut self, nth: usize) -> anyhow::Result<()> {
         let fault = self.planned[nth].fault;
         let count = self.site.network.nodes().len();
-        let found = match fault.whom() {
+        let found = match fault.target() {
             Some(whom) => Some(self.find(whom).await),
             None => None,
         };
@@ -229,7 +229,7 @@ impl<'a> Driver<'a> {
         };
         let is_stopped = nodes.iter().any(|at| self.down.contains(at) || self.paused.contains(at));
         let others = || self.active.keys().filter_map(|other| self.spans.get(other));
-        if self.mending.is_under_way || others().any(|span| span.fault.must_run_alone()) {
+        if self.repair.is_under_way || others().any(|span| span.fault.must_run_alone()) {
             return Ok(Some("one copy may have lost something"));
         }
         if fault.must_run_alone() && (others().next().is_some() || !self.down.is_empty()) {
@@ -342,14 +342,14 @@ impl<'a> Driver<'a> {
             }
             Fault::OldCopy(_) | Fault::OldCopies { .. } => {
                 // Half of all copies are made while the node runs.
-                let is_stopped = self.chance.percent(50);
+                let is_stopped = self.rng.percent(50);
                 for at in nodes {
                     if is_stopped {
                         self.site.network.stop(*at).await?;
                     }
                     let (made_ns, files) = (self.place.now_ns(), self.site.copy(*at)?);
                     self.site.network.spawn(*at)?;
-                    self.mending.copies.push(Copied { at: *at, made_ns, files });
+                    self.repair.copies.push(DirectoryCopy { at: *at, made_ns, files });
                 }
             }
             Fault::Clone(_) => {
@@ -368,7 +368,7 @@ impl<'a> Driver<'a> {
             Fault::StalledTransfer { stall_ms } => self.stalled_transfer(Duration::from_millis(stall_ms)).await?,
             Fault::Rot(_) => {
                 for at in nodes {
-                    if !self.site.rot(*at, &mut self.chance)? {
+                    if !self.site.rot(*at, &mut self.rng)? {
                         return Ok(Some("no chunk yet"));
                     }
                 }
@@ -378,12 +378,12 @@ impl<'a> Driver<'a> {
                     return Ok(Some("thin already"));
                 }
                 for at in nodes {
-                    self.site.wires()?.thin(*at, Some(kbit))?;
+                    self.site.wires()?.limit_rate(*at, Some(kbit))?;
                 }
             }
             Fault::NatFlush => self.site.flush_nat()?,
             Fault::Switchover => {
-                let cluster = network.connect(&asking())?;
+                let cluster = network.connect(&short_timeout_options())?;
                 let request = admin::TransferLeadershipRequest {
                     to_node_id: 0,
                     expect_leader_id: 0,
@@ -406,7 +406,7 @@ impl<'a> Driver<'a> {
     }
 
     /// Discards unsynced changes from the disks of these nodes, which must be dead.
-    fn lose(&mut self, nodes: &[usize], keep: Kept) -> anyhow::Result<()> {
+    fn lose(&mut self, nodes: &[usize], keep: SurvivingWrites) -> anyhow::Result<()> {
         for at in nodes {
             for (name, count) in self.site.order(*at, &format!("lose-power {}", keep.name()))? {
                 *self.disks.entry(name).or_default() += count;
@@ -456,7 +456,7 @@ impl<'a> Driver<'a> {
                 Fault::LyingSync(_) => {
                     self.site.network.kill(at).await?;
                     self.record_lost_writes(at, from_ns);
-                    self.lose(&[at], Kept::Nothing)?;
+                    self.lose(&[at], SurvivingWrites::Nothing)?;
                     self.site.order(at, "heal")?;
                     self.down.insert(at);
                     tokio::time::sleep(AWAY).await;
@@ -466,7 +466,7 @@ impl<'a> Driver<'a> {
                         self.site.order(at, "heal")?.get("met").copied().unwrap_or(0);
                 }
                 Fault::Clock { .. } | Fault::Clocks { .. } => self.site.set_clock(at, 0)?,
-                Fault::Thin { .. } => self.site.wires()?.thin(at, None)?,
+                Fault::Thin { .. } => self.site.wires()?.limit_rate(at, None)?,
                 _ => {}
             }
             let stops = fault.is_of_disk()
@@ -484,7 +484,7 @@ impl<'a> Driver<'a> {
             }
         }
         if fault.must_run_alone() {
-            self.mending.begin();
+            self.repair.begin();
         }
         self.cut()
     }
@@ -505,12 +505,12 @@ impl<'a> Driver<'a> {
     }
 
     /// Returns the position of the node that a fault targets, or 0 if no leader is found.
-    pub(super) async fn find(&self, whom: Whom) -> usize {
-        let Whom::Leader = whom else {
-            let Whom::Node(at) = whom else { return 0 };
+    pub(super) async fn find(&self, whom: FaultTarget) -> usize {
+        let FaultTarget::Leader = whom else {
+            let FaultTarget::Node(at) = whom else { return 0 };
             return at;
         };
-        let Ok(cluster) = self.site.network.connect(&asking()) else { return 0 };
+        let Ok(cluster) = self.site.network.connect(&short_timeout_options()) else { return 0 };
         let asked = cluster.admin_nodes().iter().map(|node| tokio::time::timeout(ASK_MAX, node.get_status()));
         let told = futures_util::future::join_all(asked).await.into_iter().flatten().flatten();
         let leading = told.filter(|status| status.role() == admin::NodeRole::Leader);
@@ -520,7 +520,7 @@ impl<'a> Driver<'a> {
 }
 
 /// Connection options with a short timeout, for status and admin requests.
-pub(super) fn asking() -> ConnectOptions {
+pub(super) fn short_timeout_options() -> ConnectOptions {
     let mut options = ConnectOptions::default();
     options.retry.attempt_timeout = ASK_MAX;
     options

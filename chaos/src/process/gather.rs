@@ -1,10 +1,10 @@
 //! Compares the cluster's final state with the history of the run.
 
 use super::site::Site;
-use crate::checks::end::{self, End};
+use crate::checks::end::{self, FinalCheck};
 use crate::checks::needles::{Needle, search as search_files};
-use crate::checks::watch::Screen;
-use crate::checks::{Findings, Lie};
+use crate::checks::watch::WatchedChanges;
+use crate::checks::{FakedSyncPeriod, Findings};
 use crate::history::{Call, Outcome};
 use crate::workload::{Clinic, ImageLedger, NEEDLE};
 use anyhow::Context;
@@ -21,25 +21,25 @@ const LOG_BYTES_A_SECOND_MAX: u64 = 512;
 const COMPARED_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// Everything that the clients did and saw.
-pub(super) struct Gathered<'a> {
+pub(super) struct ClientRecords<'a> {
     pub(super) clinic: &'a Clinic,
     pub(super) calls: &'a [Call],
     pub(super) seed: u64,
-    pub(super) album: ImageLedger,
-    pub(super) screen: Screen,
+    pub(super) image_ledger: ImageLedger,
+    pub(super) screen: WatchedChanges,
     /// Start and end of the range of days in which clients booked.
     pub(super) whole: (i64, i64),
-    pub(super) lies: Vec<Lie>,
+    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
 }
 
 /// Compares the audit trail, each node's rows and the digests with the responses that clients received.
 pub(super) async fn compare(
     site: &Site,
-    gathered: Gathered<'_>,
+    gathered: ClientRecords<'_>,
     write_life: Duration,
     findings: &mut Findings,
 ) -> anyhow::Result<()> {
-    let Gathered { clinic, calls, seed, album, screen, whole, lies } = gathered;
+    let ClientRecords { clinic, calls, seed, image_ledger, screen, whole, faked_syncs } = gathered;
     if calls.iter().any(|call| call.outcome == Outcome::Unknown) {
         // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
         tokio::time::sleep(write_life + Duration::from_secs(1)).await;
@@ -55,8 +55,20 @@ pub(super) async fn compare(
     let nodes = network.nodes().iter().filter(|node| node.spec().keyed);
     let nodes = nodes.map(|node| (node.name().to_owned(), node.public())).collect();
     let holders = network.nodes().len();
-    let end =
-        End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies, breaks: Vec::new() };
+    let end = FinalCheck {
+        auditor,
+        programs,
+        nodes,
+        clinic,
+        calls,
+        seed,
+        image_ledger,
+        holders,
+        screen,
+        whole,
+        faked_syncs,
+        breaks: Vec::new(),
+    };
     let Ok(compared) = tokio::time::timeout(COMPARED_MAX, end::compare(&end, findings)).await else {
         findings.add("answers", format!("the healed network did not answer everything within {COMPARED_MAX:?}"));
         return Ok(());

@@ -1,16 +1,16 @@
 //! Plays the operator: runs the repair commands that nodes print in their status, rolls nodes back to older copies one at a time,
 //! and transfers leadership at a bad moment.
 
-use super::driver::{Driver, asking, signal};
+use super::driver::{Driver, short_timeout_options, signal};
 use super::site::Site;
-use crate::checks::Lie;
+use crate::checks::FakedSyncPeriod;
 use crate::directories;
-use crate::faults::Whom;
+use crate::faults::FaultTarget;
 use crate::printed::Reinit;
 use crate::workload::World;
 use anyhow::Context;
 use futures_util::future::join_all;
-use plantao_chaos_common::ground::beside;
+use plantao_chaos_common::ground::find_program;
 use plantao_chaos_common::operator::Operator;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
@@ -46,13 +46,13 @@ pub(super) struct RepairState {
     whole_from: Option<Instant>,
     next_look: Option<Instant>,
     /// Copies of data directories to which their nodes have yet to be rolled back.
-    pub(super) copies: Vec<Copied>,
+    pub(super) copies: Vec<DirectoryCopy>,
     /// The periods in which a disk lost durable data. Records of reads from these periods may be missing from the audit trail.
-    pub(super) lies: Vec<Lie>,
+    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
 }
 
 /// An older copy of a node's data directory.
-pub(super) struct Copied {
+pub(super) struct DirectoryCopy {
     pub(super) at: usize,
     pub(super) made_ns: u64,
     pub(super) files: PathBuf,
@@ -69,32 +69,32 @@ impl RepairState {
 impl Driver<'_> {
     /// Takes one repair step, if one is due: runs the command that a node asks for, or rolls the next node back.
     pub(super) async fn mend(&mut self) -> anyhow::Result<()> {
-        if !self.mending.is_under_way || self.mending.next_look.is_some_and(|next| Instant::now() < next) {
+        if !self.repair.is_under_way || self.repair.next_look.is_some_and(|next| Instant::now() < next) {
             return Ok(());
         }
-        self.mending.next_look = Some(Instant::now() + MEND_EVERY);
+        self.repair.next_look = Some(Instant::now() + MEND_EVERY);
         let statuses = self.site.statuses().await?;
         for status in &statuses {
             if let (Some(reinit), Ok(at)) = (Reinit::asked_by(status), self.site.network.position(status.node_id)) {
-                let (node, since_ns) = (status.node_id, self.mending.lies.last().map_or(0, |lie| lie.to_ns));
-                self.site.join_anew(at, &reinit).await.context("a node that was put back does not return")?;
-                self.mending.lies.push(Lie { node, from_ns: since_ns, to_ns: self.place.now_ns() });
+                let (node, since_ns) = (status.node_id, self.repair.faked_syncs.last().map_or(0, |lie| lie.to_ns));
+                self.site.reinit_and_rejoin(at, &reinit).await.context("a node that was put back does not return")?;
+                self.repair.faked_syncs.push(FakedSyncPeriod { node, from_ns: since_ns, to_ns: self.place.now_ns() });
                 *self.disks.entry("joined_anew".to_owned()).or_default() += 1;
-                self.mending.begin();
+                self.repair.begin();
                 return Ok(());
             }
         }
-        if !self.site.is_whole(&statuses) || self.mending.whole_from.is_some_and(|from| Instant::now() < from) {
+        if !self.site.is_whole(&statuses) || self.repair.whole_from.is_some_and(|from| Instant::now() < from) {
             return Ok(());
         }
         // Wait, because the node may have the only good copy of a chunk that is corrupt elsewhere.
-        if let Some(next) = self.mending.copies.last()
+        if let Some(next) = self.repair.copies.last()
             && self.site.has_rot_beside(next.at)?
         {
             return Ok(());
         }
-        let Some(Copied { at, made_ns, files }) = self.mending.copies.pop() else {
-            self.mending.is_under_way = false;
+        let Some(DirectoryCopy { at, made_ns, files }) = self.repair.copies.pop() else {
+            self.repair.is_under_way = false;
             return Ok(());
         };
         self.site.network.kill(at).await?;
@@ -102,23 +102,23 @@ impl Driver<'_> {
         tokio::time::sleep(AWAY).await;
         self.site.put_back(at, &files)?;
         self.site.network.spawn(at)?;
-        self.mending.begin();
+        self.repair.begin();
         Ok(())
     }
 
     /// Records that the disk of a stopped node has lost everything written since `from_ns`.
     pub(super) fn record_lost_writes(&mut self, at: usize, from_ns: u64) {
         let node = self.site.network.nodes()[at].id();
-        self.mending.lies.push(Lie { node, from_ns, to_ns: self.place.now_ns() });
+        self.repair.faked_syncs.push(FakedSyncPeriod { node, from_ns, to_ns: self.place.now_ns() });
     }
 
     /// Pauses automatic leader changes, then transfers leadership to a node that stalls at that moment.
     pub(super) async fn stalled_transfer(&mut self, stall: Duration) -> anyhow::Result<()> {
-        let leader = self.find(Whom::Leader).await;
+        let leader = self.find(FaultTarget::Leader).await;
         let nodes = self.site.network.nodes();
         let Some(target) = (0..nodes.len()).find(|at| *at != leader) else { return Ok(()) };
         let (to_node_id, pid) = (nodes[target].id(), nodes[target].pid());
-        let cluster = self.site.network.connect(&asking())?;
+        let cluster = self.site.network.connect(&short_timeout_options())?;
         if !self.set_policy(Change::PauseUntilMs(self.place.unix_ms() + PAUSE_MS)).await? {
             return Ok(());
         }
@@ -140,7 +140,7 @@ impl Driver<'_> {
 
     /// Sends the change to each node in turn until one accepts it. Returns `false` on a timeout.
     async fn set_policy(&self, change: Change) -> anyhow::Result<bool> {
-        let (cluster, began) = (self.site.network.connect(&asking())?, Instant::now());
+        let (cluster, began) = (self.site.network.connect(&short_timeout_options())?, Instant::now());
         while began.elapsed() < COMMAND_MAX {
             for node in cluster.admin_nodes() {
                 let request = admin::SetLeadPolicyRequest { change: Some(change), reason: "caos".to_owned() };
@@ -157,7 +157,7 @@ impl Driver<'_> {
 impl Site {
     /// Returns the status of each node that responds.
     async fn statuses(&self) -> anyhow::Result<Vec<admin::GetStatusResponse>> {
-        let cluster = self.network.connect(&asking())?;
+        let cluster = self.network.connect(&short_timeout_options())?;
         let asked = cluster.admin_nodes().iter().map(|node| tokio::time::timeout(MEND_EVERY, node.get_status()));
         Ok(join_all(asked).await.into_iter().flatten().flatten().collect())
     }
@@ -182,9 +182,9 @@ impl Site {
     }
 
     /// Runs the `reinit` command that a node printed, stops the node, sets its directory aside, and rejoins it with the token.
-    async fn join_anew(&mut self, at: usize, reinit: &Reinit) -> anyhow::Result<()> {
+    async fn reinit_and_rejoin(&mut self, at: usize, reinit: &Reinit) -> anyhow::Result<()> {
         self.network.publish()?;
-        let operator = Operator::of(&self.network, &beside(None, "plantao", "building the whole workspace")?);
+        let operator = Operator::of(&self.network, &find_program(None, "plantao", "building the whole workspace")?);
         let (words, began) = ([&reinit.words[..], &["--output", "json"].map(str::to_owned)].concat(), Instant::now());
         let told = loop {
             match operator.done(&words).await {

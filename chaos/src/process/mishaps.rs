@@ -33,12 +33,12 @@ impl PeerEndpoint {
 }
 
 /// A clone of a node that runs on another server.
-pub(super) struct Twin {
+pub(super) struct ClonedNode {
     process: Child,
     directory: PathBuf,
 }
 
-impl Twin {
+impl ClonedNode {
     /// Kills the clone and deletes its directory.
     pub(super) async fn end(mut self) -> anyhow::Result<()> {
         self.process.kill().await.context("cannot end a copy of a node")?;
@@ -73,7 +73,7 @@ impl Site {
     }
 
     /// Starts a clone of a node on the spare server, while the original keeps running.
-    pub(super) fn twin(&self, at: usize) -> anyhow::Result<Twin> {
+    pub(super) fn twin(&self, at: usize) -> anyhow::Result<ClonedNode> {
         let (node, spare) = (&self.network.nodes()[at], self.network.nodes().len());
         let directory = self.network.directory().join("twin");
         self.snapshot(at, node.directory(), &directory)?;
@@ -89,7 +89,7 @@ impl Site {
         let mut command = Command::new(first);
         command.args(rest).arg(&self.program).args(["run", "--config"]).arg(&config);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).kill_on_drop(true);
-        Ok(Twin { process: command.spawn().context("cannot start a copy of a node")?, directory })
+        Ok(ClonedNode { process: command.spawn().context("cannot start a copy of a node")?, directory })
     }
 
     /// Restarts each listed node so that its peers can reach it only at the address paired with it.

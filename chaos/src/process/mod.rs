@@ -10,16 +10,16 @@ mod mishaps;
 pub(crate) mod nat;
 pub(crate) mod site;
 
-use crate::checks::watch::Screen;
+use crate::checks::watch::WatchedChanges;
 use crate::checks::{self, Findings};
 use crate::faults::{Kind, schedule};
 use crate::history::Recorder;
 use crate::report;
-use crate::run::{Run, RunTimeline, Story};
-use crate::workload::{Clinic, ImageLedger, Photographer, Program, Shape, World};
+use crate::run::{Run, RunTimeline, SeedResult};
+use crate::workload::{Clinic, ImageLedger, Photographer, Program, WorkloadShape, World};
 use driver::{Driver, DriverResults};
-use plantao_chaos_common::ground::{Standing, nanos, say};
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::ground::{Workspace, nanos, say};
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use site::Site;
@@ -40,12 +40,12 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(15);
 
 /// The workload's environment with real time and real sockets.
 #[derive(Clone)]
-struct Place {
+struct RealWorld {
     began: Instant,
     cluster: Cluster,
 }
 
-impl World for Place {
+impl World for RealWorld {
     fn now_ns(&self) -> u64 {
         nanos(self.began.elapsed())
     }
@@ -60,9 +60,9 @@ impl World for Place {
 }
 
 /// Runs one seed.
-pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyhow::Result<Story> {
+pub(crate) async fn run(arguments: &Run, seed: u64, workspace: &Workspace) -> anyhow::Result<SeedResult> {
     let means = site::FaultCapabilities::find(&arguments.faults, arguments.layout)?;
-    let mut site = Site::make(standing, &means, seed).await?;
+    let mut site = Site::make(workspace, &means, seed).await?;
     let story = Box::pin(unfold(arguments, seed, &means, &mut site)).await;
     // Save the nodes' logs: dropping the site deletes them, and nothing else explains the failure.
     if story.is_err()
@@ -74,13 +74,19 @@ pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyh
     story
 }
 
-async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, site: &mut Site) -> anyhow::Result<Story> {
+async fn unfold(
+    arguments: &Run,
+    seed: u64,
+    means: &site::FaultCapabilities,
+    site: &mut Site,
+) -> anyhow::Result<SeedResult> {
     let mut connect = ConnectOptions::default();
     connect.retry =
         RetryPolicy { read_deadline: Duration::from_secs(4), attempt_timeout: Duration::from_secs(2), ..connect.retry };
     let cluster = site.network.connect(&connect)?;
-    let place = Place { began: Instant::now(), cluster };
-    let (recorder, clinic, shape) = (Recorder::default(), Arc::new(Clinic::of(seed)), Shape::of(arguments.programs));
+    let place = RealWorld { began: Instant::now(), cluster };
+    let (recorder, clinic, shape) =
+        (Recorder::default(), Arc::new(Clinic::of(seed)), WorkloadShape::of(arguments.programs));
     clinic.prepare(&place, &recorder).await?;
     Photographer::prepare(&place, &clinic).await?;
 
@@ -91,12 +97,12 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, sit
         let program = Program::new(&place, number, seed, &shape, &clinic, &recorder);
         programs.spawn(Box::pin(program.run(Arc::clone(&stop))));
     }
-    let album = ImageLedger::default();
+    let image_ledger = ImageLedger::default();
     for number in 1..=PHOTOGRAPHERS {
-        let photographer = Photographer::new(&place, number, seed, &clinic, &album);
+        let photographer = Photographer::new(&place, number, seed, &clinic, &image_ledger);
         programs.spawn(Box::pin(photographer.run(Arc::clone(&stop))));
     }
-    let screen = Screen::default();
+    let screen = WatchedChanges::default();
     let (seen, cluster) = (screen.clone(), place.cluster.clone());
     // Dropping the set aborts these tasks, however this function returns.
     let mut beside = JoinSet::new();
@@ -106,12 +112,12 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, sit
     let length = Duration::from_secs(arguments.duration);
     let planned = schedule(seed, arguments.profile, &kinds, site.network.nodes().len(), length);
     let mut findings = Findings::default();
-    let mut driver = Driver::new(site, &place, planned, Chance::of(seed, ROT));
-    driver.unfold(&mut findings).await?;
+    let mut driver = Driver::new(site, &place, planned, SeededRng::of(seed, ROT));
+    driver.run_schedule(&mut findings).await?;
     driver.heal(&mut findings).await?;
     let healed_ns = place.now_ns();
     alive(&place, &recorder, healed_ns, &mut findings).await;
-    let DriverResults { spans, lies, memory_bytes, disks } = driver.conclude();
+    let DriverResults { spans, faked_syncs, memory_bytes, disks } = driver.conclude();
     stop.store(true, Ordering::Relaxed);
     while let Some(ended) = programs.join_next().await {
         ended?;
@@ -123,7 +129,8 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, sit
     checks::histories(&calls, &mut findings);
     checks::fresh(&calls, healed_ns, &mut findings);
     let whole = Clinic::whole(shape.day, ended_ns);
-    let gathered = gather::Gathered { clinic: &clinic, calls: &calls, seed, album, screen, whole, lies };
+    let gathered =
+        gather::ClientRecords { clinic: &clinic, calls: &calls, seed, image_ledger, screen, whole, faked_syncs };
     gather::compare(site, gathered, shape.write_life, &mut findings).await?;
     following.abort();
     site.network.stop_all().await?;
@@ -132,12 +139,12 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::FaultCapabilities, sit
     let memory_max = site::MEMORY_BYTES_MAX;
     findings.require(memory_bytes <= memory_max, "memory", || format!("a node took {memory_bytes} bytes"));
     let (without, logs) = (means.without(), gather::logs(site)?);
-    let course = RunTimeline { calls, spans, began_ns, healed_ns, ended_ns };
-    Ok(Story { course, findings, memory_bytes, disks, without, logs })
+    let timeline = RunTimeline { calls, spans, began_ns, healed_ns, ended_ns };
+    Ok(SeedResult { timeline, findings, memory_bytes, disks, without, logs })
 }
 
 /// Checks that writes resume after the last fault.
-async fn alive(place: &Place, recorder: &Recorder, healed_ns: u64, findings: &mut Findings) {
+async fn alive(place: &RealWorld, recorder: &Recorder, healed_ns: u64, findings: &mut Findings) {
     let deadline = Instant::now() + LIVENESS_MAX;
     while recorder.confirmed_since(healed_ns) < WRITES_AFTER_HEALING {
         if Instant::now() > deadline {
@@ -150,7 +157,7 @@ async fn alive(place: &Place, recorder: &Recorder, healed_ns: u64, findings: &mu
     }
 }
 
-async fn progress(place: Place, recorder: Recorder, seed: u64) {
+async fn progress(place: RealWorld, recorder: Recorder, seed: u64) {
     loop {
         tokio::time::sleep(PROGRESS_EVERY).await;
         let (calls, confirmed) = recorder.progress();

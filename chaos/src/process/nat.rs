@@ -6,7 +6,7 @@
 use super::site::Site;
 use crate::faults::Fault;
 use anyhow::Context;
-use plantao_chaos_common::wires::Wires;
+use plantao_chaos_common::wires::VirtualNetwork;
 use plantao_proto::admin::v1::Link;
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,8 @@ impl Site {
         }
         self.flush_nat()?;
         self.network.join_through(HUB);
-        let (cluster, until) = (self.network.connect(&super::driver::asking())?, Instant::now() + SETTLED_MAX);
+        let (cluster, until) =
+            (self.network.connect(&super::driver::short_timeout_options())?, Instant::now() + SETTLED_MAX);
         let hub = cluster.admin_nodes().get(HUB).context("no off-site node")?;
         let is_settled = |links: &[Link]| {
             let count = |fits: fn(&&Link) -> bool| links.iter().filter(|link| link.reachable).filter(fits).count();
@@ -60,7 +61,7 @@ pub(super) fn ends_the_hub(fault: &Fault, nodes: &[usize]) -> bool {
     fault.must_run_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&HUB)
 }
 
-fn rules(wires: &Wires, at: usize, computers: usize) -> String {
+fn rules(wires: &VirtualNetwork, at: usize, computers: usize) -> String {
     let others: Vec<String> =
         (0..computers).filter(|other| *other != at).map(|other| wires.address(other).to_string()).collect();
     let others = others.join(", ");

@@ -9,9 +9,9 @@ use crate::rot;
 use anyhow::{Context, bail};
 use plantao_chaos_common::clocks;
 use plantao_chaos_common::disks::{self, LossyDisk};
-use plantao_chaos_common::ground::Standing;
-use plantao_chaos_common::seed::Chance;
-use plantao_chaos_common::wires::{Cannot, Wires};
+use plantao_chaos_common::ground::Workspace;
+use plantao_chaos_common::seed::SeededRng;
+use plantao_chaos_common::wires::{SetupError, VirtualNetwork};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -89,14 +89,14 @@ impl FaultCapabilities {
             clock,
             lacks_lossy: disks::lacks(),
         };
-        match means.wanted.iter().find_map(|kind| Some((kind, means.lacks(*kind)?))) {
+        match means.wanted.iter().find_map(|kind| Some((kind, means.missing_prerequisite(*kind)?))) {
             Some((kind, lack)) => bail!("faults of kind {} need {lack}", kind.name()),
             None => Ok(means),
         }
     }
 
     /// Returns the missing prerequisite, if any, for a kind of fault.
-    fn lacks(&self, kind: Kind) -> Option<&'static str> {
+    fn missing_prerequisite(&self, kind: Kind) -> Option<&'static str> {
         if ANYWHERE.contains(&kind) {
             None
         } else if !self.is_root {
@@ -116,14 +116,14 @@ impl FaultCapabilities {
 
     /// The requested kinds of fault, or all available kinds if none was requested.
     pub(super) fn kinds(&self) -> Vec<Kind> {
-        let possible = Kind::ALL.into_iter().filter(|kind| self.lacks(*kind).is_none());
+        let possible = Kind::ALL.into_iter().filter(|kind| self.missing_prerequisite(*kind).is_none());
         possible.filter(|kind| self.wanted.is_empty() || self.wanted.contains(kind)).collect()
     }
 
     /// Lists the unavailable kinds of fault, each with its reason.
     pub(super) fn without(&self) -> Vec<String> {
         let all = Kind::ALL.iter().filter(|_| self.wanted.is_empty());
-        all.filter_map(|kind| Some(format!("{}: needs {}", kind.name(), self.lacks(*kind)?))).collect()
+        all.filter_map(|kind| Some(format!("{}: needs {}", kind.name(), self.missing_prerequisite(*kind)?))).collect()
     }
 }
 
@@ -134,7 +134,7 @@ pub(crate) struct Site {
     pub(super) layout: Layout,
     /// For each host, the delay proxy that forwards peer traffic to a node.
     pub(super) relays: Vec<Option<Relay>>,
-    wires: Option<Wires>,
+    wires: Option<VirtualNetwork>,
     /// Disks that can lose unsynced data, mounted on top of `disks`. Empty if no kind of fault needs them.
     lossy: Vec<LossyDisk>,
     disks: Vec<Disk>,
@@ -148,32 +148,32 @@ impl Site {
     /// Starts a cluster whose links can be cut. `what` names the command in error messages.
     ///
     /// # Errors
-    /// [`Cannot`] if namespaces or packet filters are unavailable.
-    pub(crate) async fn wired(standing: &Standing, what: &str) -> anyhow::Result<Self> {
-        Self::able_to(FILTERED, standing, what).await
+    /// [`SetupError`] if namespaces or packet filters are unavailable.
+    pub(crate) async fn wired(workspace: &Workspace, what: &str) -> anyhow::Result<Self> {
+        Self::start_for_faults(FILTERED, workspace, what).await
     }
 
     /// Starts a cluster equipped for exactly these kinds of fault. `what` names the command in error messages.
     ///
     /// # Errors
-    /// [`Cannot`] if one of the kinds is unavailable.
-    pub(crate) async fn able_to(kinds: &[Kind], standing: &Standing, what: &str) -> anyhow::Result<Self> {
+    /// [`SetupError`] if one of the kinds is unavailable.
+    pub(crate) async fn start_for_faults(kinds: &[Kind], workspace: &Workspace, what: &str) -> anyhow::Result<Self> {
         let means = FaultCapabilities::find(&[], Layout::Direct)?;
-        if let Some(lack) = kinds.iter().find_map(|kind| means.lacks(*kind)) {
-            return Err(Cannot::Refused { command: what.to_owned(), said: format!("it needs {lack}") }.into());
+        if let Some(lack) = kinds.iter().find_map(|kind| means.missing_prerequisite(*kind)) {
+            return Err(SetupError::Refused { command: what.to_owned(), said: format!("it needs {lack}") }.into());
         }
         let clock = means.clock.clone().filter(|_| kinds.contains(&Kind::Clock));
-        Self::make(standing, &FaultCapabilities { wanted: kinds.to_vec(), clock, ..means }, 0).await
+        Self::make(workspace, &FaultCapabilities { wanted: kinds.to_vec(), clock, ..means }, 0).await
     }
 
     /// Creates and starts the cluster.
-    pub(super) async fn make(standing: &Standing, means: &FaultCapabilities, seed: u64) -> anyhow::Result<Self> {
+    pub(super) async fn make(workspace: &Workspace, means: &FaultCapabilities, seed: u64) -> anyhow::Result<Self> {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
-        let directory = &standing.directory;
+        let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+        let directory = &workspace.directory;
         let empty = |network, wires| Self {
             network,
-            program: standing.program.clone(),
+            program: workspace.program.clone(),
             layout: means.layout,
             relays: Vec::new(),
             wires,
@@ -187,7 +187,7 @@ impl Site {
         }
         let count = u8::try_from(options.nodes.len())?;
         // The extra namespace is for a clone of a node, or for the operator.
-        let wires = Wires::lay(0, count + 1, None)?;
+        let wires = VirtualNetwork::create(0, count + 1, None)?;
         let mut site = empty(LocalNetwork::begin(directory, &options)?, Some(wires));
         let is_lossy = means.kinds().into_iter().any(Kind::needs_lossy_disk);
         for (at, spec) in options.nodes.into_iter().enumerate() {
@@ -247,7 +247,7 @@ impl Site {
     }
 
     /// Returns the virtual network, which exists only when running as root.
-    pub(crate) fn wires(&self) -> anyhow::Result<&Wires> {
+    pub(crate) fn wires(&self) -> anyhow::Result<&VirtualNetwork> {
         self.wires.as_ref().context("no wires")
     }
 
@@ -281,9 +281,9 @@ impl Site {
     }
 
     /// Flips a bit in one of a node's chunks. Returns `false` if none of its chunks has a good copy on another node.
-    pub(super) fn rot(&self, at: usize, chance: &mut Chance) -> anyhow::Result<bool> {
+    pub(super) fn rot(&self, at: usize, rng: &mut SeededRng) -> anyhow::Result<bool> {
         let (own, others) = self.chunks(at);
-        rot::flip(&own, &others, chance).context("cannot flip a bit of a chunk")
+        rot::flip(&own, &others, rng).context("cannot flip a bit of a chunk")
     }
 
     /// Whether any other node has a corrupt chunk.
@@ -368,7 +368,7 @@ mod tests {
         let needs = |kind| format!("{kind}: needs libfaketime (Debian's libfaketime)");
         assert_eq!(root.without(), [needs("clock"), needs("clocks")]);
         assert_eq!(means(&[Kind::Loss], true, true).kinds(), [Kind::Loss]);
-        assert!(means(&[Kind::Loss], true, false).lacks(Kind::Loss).unwrap().contains("nft"));
+        assert!(means(&[Kind::Loss], true, false).missing_prerequisite(Kind::Loss).unwrap().contains("nft"));
         let without = FaultCapabilities { lacks_lossy: Some("/dev/fuse"), ..means(&[], true, true) };
         assert!(without.without().contains(&"torn: needs /dev/fuse".to_owned()));
         assert!(!without.kinds().into_iter().any(Kind::needs_lossy_disk));

@@ -18,14 +18,14 @@ use std::time::SystemTime;
 
 /// Whether a file's bytes and its directory entry are still unsynced, so that a power cut may lose them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-struct Loose {
+struct UnsyncedParts {
     bytes: bool,
     name: bool,
 }
 
 #[derive(Debug, Default)]
 struct Files {
-    loose: BTreeMap<PathBuf, Loose>,
+    loose: BTreeMap<PathBuf, UnsyncedParts>,
     /// Files that survive a power cut.
     durable: BTreeSet<PathBuf>,
     /// Names of durable files that bit rot or a rollback destroyed. They still count as copies, because the node had given
@@ -35,7 +35,7 @@ struct Files {
 
 impl Files {
     fn settle(&mut self, path: &Path) {
-        if self.loose.get(path).is_some_and(|loose| *loose == Loose::default()) {
+        if self.loose.get(path).is_some_and(|loose| *loose == UnsyncedParts::default()) {
             self.loose.remove(path);
             self.durable.insert(path.to_owned());
         }
@@ -56,7 +56,7 @@ pub(crate) struct ChunkDisk(Arc<Mutex<Files>>);
 
 impl FileObserver for ChunkDisk {
     fn created(&self, path: &Path) {
-        self.lock().loose.insert(path.to_owned(), Loose { bytes: true, name: true });
+        self.lock().loose.insert(path.to_owned(), UnsyncedParts { bytes: true, name: true });
     }
 
     fn file_synced(&self, path: &Path) {
@@ -72,7 +72,7 @@ impl FileObserver for ChunkDisk {
         let loose = files.loose.remove(from).unwrap_or_default();
         files.durable.remove(from);
         files.durable.remove(to);
-        files.loose.insert(to.to_owned(), Loose { name: true, ..loose });
+        files.loose.insert(to.to_owned(), UnsyncedParts { name: true, ..loose });
         date(to);
     }
 

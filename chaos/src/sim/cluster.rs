@@ -6,14 +6,14 @@ use super::engine::EngineDisk;
 use super::line::Line;
 use super::log::LogDisk;
 use super::members::SILENCE_MAX;
-use super::sockets::{self, Silent};
-use crate::checks::Lie;
-use crate::checks::provisional::Break;
+use super::sockets::{self, BlackholedLinks};
+use crate::checks::FakedSyncPeriod;
+use crate::checks::provisional::OutboxBreak;
 use crate::printed::Reinit;
 use crate::rot;
 use crate::workload::Clinic;
 use anyhow::Context;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
@@ -193,8 +193,8 @@ impl Running {
     /// Whether the node is suspended because its data differ from a majority's, or reports that the nodes' data differ.
     pub(super) fn reports_divergence(&self) -> bool {
         let _own_time = self.runtime.enter();
-        self.consensus.recognition().suspension() == Some(Suspension::Outvoted)
-            || !self.consensus.chains().undecided().is_empty()
+        self.consensus.rollback_detector().suspension() == Some(Suspension::Outvoted)
+            || !self.consensus.chains().undecided_peers().is_empty()
     }
 
     /// The timestamp of the last applied entry, since 1970.
@@ -222,19 +222,19 @@ impl Running {
 type AllRunning = Rc<RefCell<BTreeMap<u64, Running>>>;
 
 /// A guard that lists a node as running until this start ends, for whatever reason.
-struct Listed {
+struct RunningGuard {
     running: AllRunning,
     id: u64,
 }
 
-impl Listed {
+impl RunningGuard {
     fn new(running: &AllRunning, id: u64, node: Running) -> Self {
         running.borrow_mut().insert(id, node);
         Self { running: Rc::clone(running), id }
     }
 }
 
-impl Drop for Listed {
+impl Drop for RunningGuard {
     fn drop(&mut self) {
         self.running.borrow_mut().remove(&self.id);
     }
@@ -277,7 +277,7 @@ impl Options {
 
 /// The process that runs on a host.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Tenant {
+pub(super) enum HostProcess {
     Node(u64),
     /// A clone of a node that runs on another host.
     Twin,
@@ -302,14 +302,14 @@ pub(crate) struct Cluster {
     /// Nodes that report being rolled back, with the command that each asks the operator to run.
     pub(crate) refused: Rc<RefCell<BTreeMap<u64, Reinit>>>,
     /// The periods that rollbacks erased. Records of reads from these periods may be missing from the audit trail.
-    pub(crate) lies: Rc<RefCell<Vec<Lie>>>,
+    pub(crate) faked_syncs: Rc<RefCell<Vec<FakedSyncPeriod>>>,
     /// The events that separated a clerk from its outbox.
-    pub(crate) breaks: Rc<RefCell<Vec<Break>>>,
-    pub(super) tenants: Rc<RefCell<BTreeMap<u64, Tenant>>>,
+    pub(crate) breaks: Rc<RefCell<Vec<OutboxBreak>>>,
+    pub(super) tenants: Rc<RefCell<BTreeMap<u64, HostProcess>>>,
     pub(super) twin: Rc<RefCell<Option<Twin>>>,
     /// The IP address of each host.
     pub(super) addresses: Rc<BTreeMap<u64, IpAddr>>,
-    silent: Silent,
+    silent: BlackholedLinks,
     pub(super) lines: Rc<BTreeMap<u64, Line>>,
     pub(super) authority: Rc<Authority>,
     pub(super) name: Slug,
@@ -353,12 +353,12 @@ impl Cluster {
             stopped: Rc::default(),
             renewed: Rc::default(),
             refused: Rc::default(),
-            lies: Rc::default(),
+            faked_syncs: Rc::default(),
             breaks: Rc::default(),
-            tenants: Rc::new(RefCell::new((1..=options.founders).map(|id| (id, Tenant::Node(id))).collect())),
+            tenants: Rc::new(RefCell::new((1..=options.founders).map(|id| (id, HostProcess::Node(id))).collect())),
             twin: Rc::default(),
             addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
-            silent: Silent::default(),
+            silent: BlackholedLinks::default(),
             lines: Rc::new(hosts.clone().map(|id| (id, Line::default())).collect()),
             authority: Rc::new(authority),
             name,
@@ -403,7 +403,7 @@ impl Cluster {
     /// The host on which this machine's node runs.
     pub(super) fn place(&self, id: u64) -> u64 {
         let tenants = self.tenants.borrow();
-        tenants.iter().find(|(_, tenant)| **tenant == Tenant::Node(id)).map_or(id, |(place, _)| *place)
+        tenants.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(place, _)| *place)
     }
 
     /// The machine whose node currently has this node id, if any.
@@ -470,8 +470,8 @@ impl Cluster {
     async fn run(self, place: u64) -> anyhow::Result<()> {
         let tenant = self.tenants.borrow().get(&place).copied();
         match tenant {
-            Some(Tenant::Node(id)) => self.run_node(id, place).await,
-            Some(Tenant::Twin) => self.run_twin(place).await,
+            Some(HostProcess::Node(id)) => self.run_node(id, place).await,
+            Some(HostProcess::Twin) => self.run_twin(place).await,
             None => Ok(()),
         }
     }
@@ -502,7 +502,7 @@ impl Cluster {
             runtime: Handle::current(),
             since: turmoil::sim_elapsed().unwrap_or_default(),
         };
-        let listed = Listed::new(&self.running, id, running);
+        let listed = RunningGuard::new(&self.running, id, running);
         let reason = app.fatal().await.to_string();
         drop(listed);
         self.stopped.borrow_mut().push((id, reason));
@@ -579,7 +579,7 @@ impl Cluster {
     }
 
     /// The number of deletion epochs so far. Each command that marks chunks for deletion begins one.
-    pub(crate) fn burials(&self) -> u64 {
+    pub(crate) fn gc_epochs(&self) -> u64 {
         let epoch = |node: &Running| rows::images_head(node.view()).map_or(0, |head| head.epoch);
         self.running.borrow().values().map(epoch).max().unwrap_or(0)
     }
@@ -615,11 +615,11 @@ impl Cluster {
     }
 
     /// Flips a bit in one of a node's chunks that has a good copy on another node. Returns `false` if there is none.
-    pub(crate) fn rot(&self, id: u64, chance: &mut Chance) -> bool {
+    pub(crate) fn rot(&self, id: u64, rng: &mut SeededRng) -> bool {
         let others: Vec<PathBuf> =
             self.machines.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
         let directory = self.chunk_directory(id);
-        let is_flipped = rot::flip(&directory, &others, chance).expect("a chunk file is whole or not there");
+        let is_flipped = rot::flip(&directory, &others, rng).expect("a chunk file is whole or not there");
         self.machines[&id].chunks.rotted(&rot::rotten(&directory).expect("the directory was just read"));
         is_flipped
     }

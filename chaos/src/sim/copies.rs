@@ -2,11 +2,11 @@
 //! addresses. A copy is made between two ticks, so it holds the data that would certainly survive a power cut at that moment.
 
 use super::chunks::{SITES_MIN, chunks_of};
-use super::cluster::{Cluster, Machine, SPARE, Tenant, Twin, host};
+use super::cluster::{Cluster, HostProcess, Machine, SPARE, Twin, host};
 use super::engine::Rows;
 use super::log::Image;
 use super::outboxes;
-use crate::checks::Lie;
+use crate::checks::FakedSyncPeriod;
 use crate::checks::provisional::Cause;
 use crate::{directories, rot};
 use plantao_chaos_common::ground::nanos;
@@ -58,8 +58,8 @@ impl Cluster {
         let machine = &self.machines[&id];
         machine.put_back(&self.data(id), copy)?;
         self.renewed.borrow_mut().insert(id);
-        let lie = Lie { node: machine.number(), from_ns: copy.made_ns, to_ns: nanos(sim.elapsed()) };
-        self.lies.borrow_mut().push(lie);
+        let lie = FakedSyncPeriod { node: machine.number(), from_ns: copy.made_ns, to_ns: nanos(sim.elapsed()) };
+        self.faked_syncs.borrow_mut().push(lie);
         self.record_outbox_break(id, sim.elapsed(), Cause::PutBack { copied_ns: copy.made_ns });
         Ok(())
     }
@@ -97,7 +97,7 @@ impl Cluster {
         let (data, machine) = (self.data(id), &self.machines[&id]);
         let number = machine.number();
         // The records of reads that the node has made since its rollback are lost too.
-        if let Some(lie) = self.lies.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
+        if let Some(lie) = self.faked_syncs.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
             self.record_outbox_break(id, sim.elapsed(), Cause::SetAside { old_since_ns: lie.to_ns });
             lie.to_ns = nanos(sim.elapsed());
         }
@@ -121,7 +121,7 @@ impl Cluster {
         let machine = Arc::new(Machine::new(id, &self.options));
         machine.put_back(&data, copy)?;
         self.twin.replace(Some(Twin { machine, directory }));
-        self.tenants.borrow_mut().insert(SPARE, Tenant::Twin);
+        self.tenants.borrow_mut().insert(SPARE, HostProcess::Twin);
         sim.bounce(host(SPARE));
         Ok(())
     }
@@ -142,7 +142,7 @@ impl Cluster {
             self.tenants.borrow_mut().remove(&place);
         }
         for (id, place) in nodes {
-            self.tenants.borrow_mut().insert(*place, Tenant::Node(*id));
+            self.tenants.borrow_mut().insert(*place, HostProcess::Node(*id));
             self.configure(*id, *place)?;
             sim.bounce(host(*place));
         }

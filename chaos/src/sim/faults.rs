@@ -8,12 +8,12 @@
 
 use super::cluster::{Cluster, SPARE, host};
 use super::copies::Copy;
-use super::operator::{Desk, OperatorTask};
-use crate::faults::{Fault, Kind, Planned, Whom};
+use super::operator::{OperatorQueue, OperatorTask};
+use crate::faults::{Fault, FaultTarget, Kind, PlannedFault};
 use crate::history::Recorder;
 use crate::run::Span;
 use plantao_chaos_common::ground::nanos;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use rand::rngs::StdRng;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -75,9 +75,9 @@ struct Active {
 pub(crate) struct Injector {
     cluster: Cluster,
     random: StdRng,
-    chance: Chance,
-    planned: std::vec::IntoIter<Planned>,
-    next: Option<Planned>,
+    rng: SeededRng,
+    planned: std::vec::IntoIter<PlannedFault>,
+    next: Option<PlannedFault>,
     /// How far the schedule has slipped, because some faults wait until the cluster is healthy.
     late: Duration,
     /// True from the end of a fault that must run alone until the cluster has recovered.
@@ -95,20 +95,20 @@ pub(crate) struct Injector {
     /// The deadline until which the next fault waits for the worst moment.
     aims_until: Option<Duration>,
     recorder: Recorder,
-    desk: Desk,
+    desk: OperatorQueue,
     /// The faults so far, including the skipped ones.
     pub(crate) spans: Vec<Span>,
 }
 
 impl Injector {
-    pub(crate) fn new(cluster: &Cluster, planned: Vec<Planned>, desk: Desk, recorder: Recorder) -> Self {
+    pub(crate) fn new(cluster: &Cluster, planned: Vec<PlannedFault>, desk: OperatorQueue, recorder: Recorder) -> Self {
         let mut planned = planned.into_iter();
         let next = planned.next();
-        let (cluster, random, chance) = (cluster.clone(), cluster.random(7), Chance::of(cluster.options.seed, ROT));
+        let (cluster, random, rng) = (cluster.clone(), cluster.random(7), SeededRng::of(cluster.options.seed, ROT));
         Self {
             cluster,
             random,
-            chance,
+            rng,
             planned,
             next,
             late: Duration::ZERO,
@@ -191,7 +191,7 @@ impl Injector {
             self.cluster.bounce(sim, id);
             self.whole_from = sim.elapsed() + FOUND_OUT;
         }
-        if count > 0 && self.chance.percent(50) {
+        if count > 0 && self.rng.percent(50) {
             self.unplugged = Some((nodes, sim.elapsed() + UNPLUGGED));
             self.whole_from += UNPLUGGED;
             self.set_links(sim);
@@ -228,7 +228,7 @@ impl Injector {
     /// Whether to delay an isolation until the leader has decided a request of the node's clerk, so that the response is lost. A
     /// random cut hardly ever hits that moment.
     fn waits_for_lost_response(&mut self, fault: Fault, now: Duration) -> bool {
-        let Fault::Isolate(Whom::Node(at)) = fault else { return false };
+        let Fault::Isolate(FaultTarget::Node(at)) = fault else { return false };
         let until = *self.aims_until.get_or_insert(now + AIMING_MAX);
         now < until && !self.cluster.is_answer_on_its_way(node_at(at), &self.recorder)
     }
@@ -242,12 +242,12 @@ impl Injector {
         self.set_links(sim);
     }
 
-    fn begin(&mut self, sim: &mut Sim<'static>, planned: Planned, now: Duration) -> bool {
+    fn begin(&mut self, sim: &mut Sim<'static>, planned: PlannedFault, now: Duration) -> bool {
         let fault = planned.fault;
         let count = usize::try_from(self.cluster.options.nodes).unwrap_or(0);
-        let found = fault.whom().map(|whom| match whom {
-            Whom::Node(at) => at,
-            Whom::Leader => self.cluster.leader().and_then(|id| usize::try_from(id - 1).ok()).unwrap_or(0),
+        let found = fault.target().map(|whom| match whom {
+            FaultTarget::Node(at) => at,
+            FaultTarget::Leader => self.cluster.leader().and_then(|id| usize::try_from(id - 1).ok()).unwrap_or(0),
         });
         let (node, nodes) = (node_at(found.unwrap_or(0)), fault.nodes(found, count));
         let left_out = self.make(sim, fault, node, &nodes);
@@ -278,7 +278,7 @@ impl Injector {
                 }
             }
             Fault::Clock { offset_ms, .. } => self.cluster.machines[&node].set_clock(offset_ms),
-            Fault::Rot(_) if !self.cluster.rot(node, &mut self.chance) => return Some("no chunk yet"),
+            Fault::Rot(_) if !self.cluster.rot(node, &mut self.rng) => return Some("no chunk yet"),
             Fault::Switchover => self.desk.ask(OperatorTask::Switchover),
             Fault::StalledTransfer { stall_ms } => {
                 self.desk.ask(OperatorTask::StalledTransfer(Duration::from_millis(stall_ms)));

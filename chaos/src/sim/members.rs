@@ -6,19 +6,19 @@
 //! ```
 
 use super::chunks::{SITES_MIN, chunks_of};
-use super::cluster::{Cluster, Options, Running, Tenant, host, simulation};
-use super::run::Inside;
+use super::cluster::{Cluster, HostProcess, Options, Running, host, simulation};
+use super::run::SimulatedWorld;
 use crate::checks::Findings;
 use crate::history::Recorder;
 use crate::rot;
-use crate::workload::{Clinic, ImageLedger, Photographer, Sight, look_at};
+use crate::workload::{Clinic, ImageLedger, Photographer, ReadResult, look_at};
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::identity::Kind;
 use plantao_client::{AdminNode, Error};
-use plantao_domain::layout::{self, Standing};
+use plantao_domain::layout::{self, DesiredRole};
 use plantao_domain::rows;
 use plantao_proto::admin::v1 as admin;
 use rand::rngs::StdRng;
@@ -53,15 +53,15 @@ const STREAM: u64 = 1 << 38;
 
 type OperatorTasks = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
 
-struct Story {
+struct Scenario {
     sim: Sim<'static>,
     cluster: Cluster,
     /// A queue of tasks that the operator's host runs one after another.
-    errands: OperatorTasks,
-    chance: Chance,
+    tasks: OperatorTasks,
+    rng: SeededRng,
     random: StdRng,
     clinic: Arc<Clinic>,
-    album: ImageLedger,
+    image_ledger: ImageLedger,
     /// The hosts whose nodes have joined and were not removed. A node's id equals its host's id.
     members: BTreeSet<u64>,
     steps: BTreeMap<&'static str, u64>,
@@ -71,21 +71,21 @@ struct Story {
 /// Runs a seed, and returns its report.
 pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
     let mut sim = simulation(options, TICK);
-    let (cluster, errands) = (Cluster::start(&mut sim, options)?, OperatorTasks::default());
-    let waiting = Rc::clone(&errands);
+    let (cluster, tasks) = (Cluster::start(&mut sim, options)?, OperatorTasks::default());
+    let waiting = Rc::clone(&tasks);
     sim.client("desk", async move {
         loop {
             let next = waiting.borrow_mut().pop_front();
             next.unwrap_or_else(|| Box::pin(sleep(TICK))).await;
         }
     });
-    let mut story = Story {
+    let mut story = Scenario {
         sim,
-        errands,
-        chance: Chance::of(options.seed, STREAM),
+        tasks,
+        rng: SeededRng::of(options.seed, STREAM),
         random: cluster.random(7),
         clinic: Arc::new(Clinic::of(options.seed)),
-        album: ImageLedger::default(),
+        image_ledger: ImageLedger::default(),
         members: (1..=options.founders).collect(),
         steps: BTreeMap::new(),
         findings: Findings::default(),
@@ -97,7 +97,7 @@ pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
         (Some(_), 0) => "harness-failure",
         (None, 0) => "pass",
     };
-    let Story { sim, steps, findings, .. } = story;
+    let Scenario { sim, steps, findings, .. } = story;
     Ok(json!({
         "schema_version": 1, "world": "sim", "profile": "members", "seed": options.seed, "nodes": options.founders,
         "simulated_seconds": sim.elapsed().as_secs(), "faults": steps, "findings": findings, "verdict": verdict, "why": why,
@@ -105,17 +105,17 @@ pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
     }))
 }
 
-impl Story {
+impl Scenario {
     fn tell(&mut self) -> anyhow::Result<()> {
         self.settle()?;
-        let (world, clinic) = (Inside(self.cluster.clone()), Arc::clone(&self.clinic));
+        let (world, clinic) = (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic));
         self.at_desk(async move {
             clinic.prepare(&world, &Recorder::default()).await?;
             Photographer::prepare(&world, &clinic).await
         })??;
         for spare in self.cluster.options.founders + 1..=self.cluster.options.nodes {
             self.photograph(spare)?;
-            let rate = if self.chance.percent(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
+            let rate = if self.rng.percent(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
             self.cluster.lines.values().for_each(|line| line.limit(rate));
             let step = self.step()?;
             *self.steps.entry(step).or_default() += 1;
@@ -132,10 +132,10 @@ impl Story {
     /// Makes one random membership change or outage, and returns its name once the membership has settled.
     fn step(&mut self) -> anyhow::Result<&'static str> {
         let members = Vec::from_iter(self.members.iter().copied());
-        let (node, voters) = (*self.chance.one_of(&members).context("no member")?, self.voters());
-        let name = match self.chance.below(8) {
+        let (node, voters) = (*self.rng.one_of(&members).context("no member")?, self.voters());
+        let name = match self.rng.below(8) {
             0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
-                let voter = *self.chance.one_of(&voters).context("no voter")?;
+                let voter = *self.rng.one_of(&voters).context("no voter")?;
                 self.cluster.crash(&mut self.sim, voter, &mut self.random);
                 self.pass(SILENCE_MAX * 2)?;
                 self.cluster.bounce(&mut self.sim, voter);
@@ -143,7 +143,7 @@ impl Story {
             }
             0..=2 => {
                 // Half of the new servers share the site of an existing server.
-                let site = self.chance.percent(50).then(|| self.cluster.site(node));
+                let site = self.rng.percent(50).then(|| self.cluster.site(node));
                 let request = admin::CreateJoinTokenRequest { keyed: true, voter: voters.len() < 3, lifetime_ms: 0 };
                 let made = self.order(move |leader| Box::pin(leader.create_join_token(request)))?;
                 self.join(made.token, site)?;
@@ -185,7 +185,7 @@ impl Story {
         self.cluster.sites.borrow_mut().extend(site.map(|site| (id, site)));
         self.cluster.configure(id, id)?;
         self.cluster.token.replace(Some(token));
-        self.cluster.tenants.borrow_mut().insert(id, Tenant::Node(id));
+        self.cluster.tenants.borrow_mut().insert(id, HostProcess::Node(id));
         self.sim.bounce(host(id));
         self.members.insert(id);
         Ok(())
@@ -218,7 +218,7 @@ impl Story {
             }
         }
         // The rolled-back nodes end behind the others, or ahead of them.
-        for _ in 0..self.chance.below(4) {
+        for _ in 0..self.rng.below(4) {
             self.write()?;
         }
         others.iter().for_each(|id| self.cluster.bounce(&mut self.sim, *id));
@@ -249,16 +249,18 @@ impl Story {
 
     fn write(&mut self) -> anyhow::Result<()> {
         let cluster = self.cluster.clone();
-        self.at_desk(async move { Desk::open(cluster.way(Kind::Integration, 0)?).await.map(drop) })?
+        self.at_desk(async move { BookingClient::open(cluster.way(Kind::Integration, 0)?).await.map(drop) })?
     }
 
     fn photograph(&mut self, number: u64) -> anyhow::Result<()> {
-        let (world, clinic, album) = (Inside(self.cluster.clone()), Arc::clone(&self.clinic), self.album.clone());
+        let (world, clinic, image_ledger) =
+            (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic), self.image_ledger.clone());
         // Avoid multiples of three, which make a photographer leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
         self.at_desk(async move {
             let stop = Arc::new(AtomicBool::new(false));
-            let work = Photographer::new(&world, number, world.0.options.seed, &clinic, &album).run(Arc::clone(&stop));
+            let work =
+                Photographer::new(&world, number, world.0.options.seed, &clinic, &image_ledger).run(Arc::clone(&stop));
             tokio::join!(work, async {
                 sleep(PHOTOGRAPHING).await;
                 stop.store(true, Ordering::Relaxed);
@@ -291,7 +293,7 @@ impl Story {
     }
 
     fn check_readable(&mut self) -> anyhow::Result<()> {
-        let (cluster, mut stored) = (self.cluster.clone(), self.album.stored());
+        let (cluster, mut stored) = (self.cluster.clone(), self.image_ledger.stored());
         stored.retain(|_, stored| stored.acknowledged_ns.is_some());
         self.findings.images_kept = stored.len() as u64;
         let unread = self.at_desk(async move {
@@ -299,7 +301,7 @@ impl Story {
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
                 let sight = look_at(&programs, image, &bytes, 0..bytes.len()).await;
-                unread.extend((sight != Sight::Right).then(|| format!("image {image} is {sight:?}")));
+                unread.extend((sight != ReadResult::Right).then(|| format!("image {image} is {sight:?}")));
             }
             anyhow::Ok(unread)
         })??;
@@ -341,10 +343,10 @@ impl Story {
         let is_settled = |story: &Self| {
             let Ok(leader) = story.leader() else { return false };
             let (status, mut standings) = (leader.status_now(), layout::standings(leader.view()).unwrap_or_default());
-            standings.retain(|_, standing| *standing != Standing::Removed);
-            let is_so = |(id, standing): (&plantao_domain::NodeId, &Standing)| {
+            standings.retain(|_, workspace| *workspace != DesiredRole::Removed);
+            let is_so = |(id, workspace): (&plantao_domain::NodeId, &DesiredRole)| {
                 let is_voter = status.member(id.0).map(|member| member.voter);
-                is_voter == Some(*standing == Standing::Voter) && status.lag(id.0) == Some(0)
+                is_voter == Some(*workspace == DesiredRole::Voter) && status.lag(id.0) == Some(0)
             };
             let ids = BTreeSet::from_iter(standings.keys().map(|id| id.0));
             ids == story.members && status.members.len() == ids.len() && !status.changing && standings.iter().all(is_so)
@@ -387,7 +389,7 @@ impl Story {
     fn at_desk<T: 'static>(&mut self, errand: impl Future<Output = T> + 'static) -> anyhow::Result<T> {
         let result = Rc::new(RefCell::new(None));
         let done = Rc::clone(&result);
-        self.errands.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(errand.await))) }));
+        self.tasks.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(errand.await))) }));
         self.until(SETTLING_MAX, |_| result.borrow().is_some())?;
         result.take().context("the operator's work does not end")
     }

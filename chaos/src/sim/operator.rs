@@ -50,19 +50,19 @@ pub(crate) enum OperatorTask {
 
 /// The operator's task queue. A simulated host works through it.
 #[derive(Clone, Default)]
-pub(crate) struct Desk(Rc<RefCell<Waiting>>);
+pub(crate) struct OperatorQueue(Rc<RefCell<QueueState>>);
 
 #[derive(Default)]
-struct Waiting {
-    errands: VecDeque<OperatorTask>,
+struct QueueState {
+    tasks: VecDeque<OperatorTask>,
     is_busy: bool,
     /// Whether the operator reads the nodes' warnings, which is needed after a fault that must run alone.
     is_watching: bool,
 }
 
-impl Desk {
+impl OperatorQueue {
     pub(crate) fn ask(&self, errand: OperatorTask) {
-        self.0.borrow_mut().errands.push_back(errand);
+        self.0.borrow_mut().tasks.push_back(errand);
     }
 
     /// Sets whether the operator reads the nodes' warnings.
@@ -78,7 +78,7 @@ impl Desk {
     /// Whether no task is queued or running.
     pub(crate) fn is_clear(&self) -> bool {
         let waiting = self.0.borrow();
-        waiting.errands.is_empty() && !waiting.is_busy
+        waiting.tasks.is_empty() && !waiting.is_busy
     }
 
     /// Runs the queued tasks. Must be called on a simulated host.
@@ -109,7 +109,7 @@ impl Desk {
 
     fn next(&self) -> Option<OperatorTask> {
         let mut waiting = self.0.borrow_mut();
-        let next = waiting.errands.pop_front();
+        let next = waiting.tasks.pop_front();
         waiting.is_busy = next.is_some();
         next
     }
@@ -129,7 +129,7 @@ impl Cluster {
             init::begin(config, self.name.as_str(), &self.paper_file(), platform).await.context("init")?;
         } else if id > self.options.founders {
             let (token, leader) = self.token.take().zip(self.leader_now()).context("no token, or no leader")?;
-            self.spend(id, token, leader, config, platform).await?;
+            self.join_with_token(id, token, leader, config, platform).await?;
         } else {
             while self.joined.get() + 1 < id || !self.is_settled(id - 1) {
                 tokio::time::sleep(AGAIN).await;
@@ -144,7 +144,7 @@ impl Cluster {
                     Err(_) => tokio::time::sleep(AGAIN).await,
                 }
             };
-            let number = self.spend(id, token, 1, config, platform).await?;
+            let number = self.join_with_token(id, token, 1, config, platform).await?;
             anyhow::ensure!(number == id, "node {number} on host {id}");
         }
         self.joined.set(id);
@@ -161,7 +161,7 @@ impl Cluster {
             if let Some(id) = id
                 && self.refused.borrow_mut().insert(id, reinit).is_none()
             {
-                let is_old = self.lies.borrow().iter().any(|lie| lie.node == status.node_id);
+                let is_old = self.faked_syncs.borrow().iter().any(|lie| lie.node == status.node_id);
                 let what = || format!("n{id} takes its directory for an old copy, and it is none");
                 findings.borrow_mut().require(is_old, "refused", what);
             }
@@ -197,14 +197,14 @@ impl Cluster {
                 None => tokio::time::sleep(AGAIN).await,
             }
         };
-        let number = self.spend(id, token, peer, config, platform).await?;
+        let number = self.join_with_token(id, token, peer, config, platform).await?;
         self.machines[&id].has_number(number);
         self.refused.borrow_mut().remove(&id);
         Ok(())
     }
 
     /// Joins with a token through the peer port of the member `peer`, and returns the new node id.
-    async fn spend(
+    async fn join_with_token(
         &self,
         id: u64,
         token: String,

@@ -3,7 +3,7 @@
 use super::cluster::Cluster;
 use crate::checks::Findings;
 use crate::checks::needles::{Needle, search};
-use crate::checks::provisional::{Break, Cause};
+use crate::checks::provisional::{Cause, OutboxBreak};
 use crate::history::Recorder;
 use crate::workload::{NEEDLE, clerk_at};
 use anyhow::{Context, bail};
@@ -28,7 +28,7 @@ const PARTS_MAX: u32 = 4;
 impl Cluster {
     /// Records that a node's clerk was separated from its outbox.
     pub(super) fn record_outbox_break(&self, id: u64, at: Duration, cause: Cause) {
-        self.breaks.borrow_mut().push(Break { client: clerk_at(id), at_ns: nanos(at), cause });
+        self.breaks.borrow_mut().push(OutboxBreak { client: clerk_at(id), at_ns: nanos(at), cause });
     }
 
     /// Whether the leader has decided a request for which this node's clerk still waits. Must be called outside all hosts.

@@ -4,21 +4,21 @@ use super::chunks::TwoSites;
 use super::cluster::{Cluster, Options, simulation};
 use super::faults::Injector;
 use super::invariants::Invariants;
-use super::operator::Desk;
+use super::operator::OperatorQueue;
 use super::privacy::{KeyWatch, Privacy, Tally};
 use super::time::SteadyTime;
 use super::trace::Trace;
-use crate::checks::end::{self, End};
+use crate::checks::end::{self, FinalCheck};
 use crate::checks::needles::{Needle, search};
 use crate::checks::outboxes::Outboxes;
-use crate::checks::watch::Screen;
+use crate::checks::watch::WatchedChanges;
 use crate::checks::{self, Findings};
 use crate::faults::{self, Profile, schedule};
 use crate::history::{Call, Outcome, Recorder};
 use crate::report::{counted, write};
 use crate::rot;
 use crate::run::RunTimeline;
-use crate::workload::{Clerk, Clinic, ImageLedger, NEEDLE, Photographer, Program, Shape, World, clerk_at};
+use crate::workload::{Clerk, Clinic, ImageLedger, NEEDLE, Photographer, Program, WorkloadShape, World, clerk_at};
 use anyhow::Context;
 use futures_util::future::{join_all, select};
 use plantao_chaos_common::ground::nanos;
@@ -117,9 +117,9 @@ pub(crate) struct Plan {
 
 /// The simulation as the workload's clients see it.
 #[derive(Clone)]
-pub(super) struct Inside(pub(super) Cluster);
+pub(super) struct SimulatedWorld(pub(super) Cluster);
 
-impl World for Inside {
+impl World for SimulatedWorld {
     fn now_ns(&self) -> u64 {
         nanos(turmoil::sim_elapsed().unwrap_or_default())
     }
@@ -142,7 +142,7 @@ struct Run {
     /// Set once the last fault has ended.
     is_healed: Rc<Cell<bool>>,
     stop: Arc<AtomicBool>,
-    desk: Desk,
+    desk: OperatorQueue,
     /// The findings of the operator's host, including the final comparison with the cluster.
     end: Rc<RefCell<Findings>>,
     /// The history with the final outcomes of provisional calls; `None` if the run did not get that far.
@@ -157,7 +157,7 @@ struct Run {
     two_sites: TwoSites,
     steady_time: SteadyTime,
     keys: KeyWatch,
-    album: ImageLedger,
+    image_ledger: ImageLedger,
     trace: Trace,
     findings: Findings,
 }
@@ -172,7 +172,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         ready: Rc::default(),
         is_healed: Rc::default(),
         stop: Arc::default(),
-        desk: Desk::default(),
+        desk: OperatorQueue::default(),
         end: Rc::default(),
         settled: Rc::default(),
         until: plan.until.clone(),
@@ -184,7 +184,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         two_sites: TwoSites::default(),
         steady_time: SteadyTime::default(),
         keys: KeyWatch::default(),
-        album: ImageLedger::default(),
+        image_ledger: ImageLedger::default(),
         trace: Trace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
         cluster,
@@ -198,7 +198,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
     if run.healed_ns > 0 {
         checks::fresh(&calls, run.healed_ns, &mut run.findings);
     }
-    absorb(&mut run.findings, run.end.take());
+    merge_findings(&mut run.findings, run.end.take());
     run.plaintext(&plan.options.directory)?;
     run.set_aside(&plan.options.directory)?;
     run.trace.history(&calls);
@@ -222,7 +222,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         committed_index: run.invariants.committed_index(),
         leaderships: run.invariants.leaderships(),
         caught_up_ms: run.caught_up.and_then(|after| u64::try_from(after.as_millis()).ok()),
-        burials: run.cluster.burials(),
+        burials: run.cluster.gc_epochs(),
         privacy: run.keys.tally(),
         faults: counted(&faults.spans),
         findings: run.findings,
@@ -233,8 +233,8 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
     if let Some(directory) = &plan.out {
         let Run { began_ns, healed_ns, .. } = run;
         let ended_ns = if run.ended_ns > 0 { run.ended_ns } else { nanos(run.sim.elapsed()) };
-        let course = RunTimeline { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
-        write(directory, plan.options.seed, &report, &course)?;
+        let timeline = RunTimeline { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
+        write(directory, plan.options.seed, &report, &timeline)?;
     }
     Ok(report)
 }
@@ -250,7 +250,7 @@ fn tick(options: &Options) -> Duration {
 }
 
 /// Merges the findings of the final checks into `findings`.
-fn absorb(findings: &mut Findings, end: Findings) {
+fn merge_findings(findings: &mut Findings, end: Findings) {
     let told = end.violations.len() as u64;
     end.violations.into_iter().for_each(|violation| findings.add(violation.check, violation.what));
     findings.count += end.count - told;
@@ -277,19 +277,19 @@ impl Run {
     /// Registers the hosts of the clients, and the host that prepares the clinic, plays the operator and runs the final checks.
     fn people(&mut self, seed: u64) {
         let pace = self.cluster.options.pace;
-        let shape = Shape::of(5).slower(pace);
+        let shape = WorkloadShape::of(5).slower(pace);
         let clinic = Arc::new(Clinic::of(seed));
-        let inside = Inside(self.cluster.clone());
+        let inside = SimulatedWorld(self.cluster.clone());
         let (ready, stop, desk, recorder) =
             (Rc::clone(&self.ready), Arc::clone(&self.stop), self.desk.clone(), self.recorder.clone());
         let (world, furniture) = (inside.clone(), Arc::clone(&clinic));
-        let (screen, is_over) = (Screen::default(), Rc::new(Cell::new(false)));
+        let (screen, is_over) = (WatchedChanges::default(), Rc::new(Cell::new(false)));
         let (seen, over) = (screen.clone(), Rc::clone(&is_over));
         let (ended, end, day) = (Rc::new(Cell::new(0)), Rc::clone(&self.end), shape.day);
         let (programs, all_ended, life) =
             (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_life);
         let settled = Rc::clone(&self.settled);
-        let (album, holders) = (self.album.clone(), nodes_of(&self.cluster.options));
+        let (image_ledger, holders) = (self.image_ledger.clone(), nodes_of(&self.cluster.options));
         let (keys, is_healed) = (self.keys.clone(), Rc::clone(&self.is_healed));
         self.sim.client("desk", async move {
             while !world.0.is_whole() {
@@ -300,7 +300,7 @@ impl Run {
             let mut privacy = Box::pin(Privacy::prepare(&world.0, furniture.units()[0], keys)).await?;
             ready.set(true);
             let operator = world.0.way(Kind::Operator, 0)?;
-            let errands = async {
+            let tasks = async {
                 while !stop.load(Ordering::Relaxed) {
                     Box::pin(desk.work(&world.0, &operator, &end)).await;
                     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -308,7 +308,7 @@ impl Run {
             };
             // No rotation or erasure begins after the last fault, so that their waiting periods end during the healing phase.
             let work = select(Box::pin(privacy.work(&desk, &end)), Box::pin(until(&is_healed)));
-            tokio::join!(errands, async { drop(work.await) });
+            tokio::join!(tasks, async { drop(work.await) });
             while all_ended.get() < programs {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -319,8 +319,8 @@ impl Run {
             let (auditor, programs) = (world.0.way(Kind::Auditor, 0)?, world.0.way(Kind::Integration, 0)?);
             let (breaks, mut found) = (world.0.breaks.borrow().clone(), Findings::default());
             let outboxes = Outboxes { operator: &operator, programs: &programs, breaks: &breaks };
-            let closed = Box::pin(outboxes.close(&recorder, &album, || world.now_ns(), &mut found)).await;
-            absorb(&mut end.borrow_mut(), found);
+            let closed = Box::pin(outboxes.close(&recorder, &image_ledger, || world.now_ns(), &mut found)).await;
+            merge_findings(&mut end.borrow_mut(), found);
             closed.map_err(|error| format!("{error:#}"))?;
             Box::pin(privacy.finish(&end)).await.map_err(|error| format!("{error:#}"))?;
             let calls = recorder.calls();
@@ -328,13 +328,25 @@ impl Run {
             let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
             let whole = Clinic::whole(day, world.now_ns());
             let (clinic, calls) = (&*furniture, &calls[..]);
-            let (screen, lies) = (seen, world.0.lies.borrow().clone());
-            let at_end =
-                End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies, breaks };
+            let (screen, faked_syncs) = (seen, world.0.faked_syncs.borrow().clone());
+            let at_end = FinalCheck {
+                auditor,
+                programs,
+                nodes,
+                clinic,
+                calls,
+                seed,
+                image_ledger,
+                holders,
+                screen,
+                whole,
+                faked_syncs,
+                breaks,
+            };
             let mut found = Findings::default();
             let compared = Box::pin(end::compare(&at_end, &mut found)).await.map_err(|error| format!("{error:#}"))?;
             settled.replace(Some(compared));
-            absorb(&mut end.borrow_mut(), found);
+            merge_findings(&mut end.borrow_mut(), found);
             over.set(true);
             Ok(())
         });
@@ -360,11 +372,11 @@ impl Run {
             });
         }
         for number in 1..=photographers(&self.cluster.options) {
-            let (world, clinic, album) = (inside.clone(), Arc::clone(&clinic), self.album.clone());
+            let (world, clinic, image_ledger) = (inside.clone(), Arc::clone(&clinic), self.image_ledger.clone());
             let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
             self.sim.client(format!("f{number}"), async move {
                 until(&ready).await;
-                let mut photographer = Photographer::new(&world, number, seed, &clinic, &album).slower(pace);
+                let mut photographer = Photographer::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
                 if world.0.options.all_careless {
                     photographer = photographer.careless();
                 }
@@ -377,16 +389,17 @@ impl Run {
     }
 
     /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
-    fn clerks(&mut self, shape: Shape, clinic: Arc<Clinic>, ended: Rc<Cell<u32>>) {
+    fn clerks(&mut self, shape: WorkloadShape, clinic: Arc<Clinic>, ended: Rc<Cell<u32>>) {
         let Options { seed, pace, .. } = self.cluster.options;
-        let (world, recorder, album) = (Inside(self.cluster.clone()), self.recorder.clone(), self.album.clone());
+        let (world, recorder, image_ledger) =
+            (SimulatedWorld(self.cluster.clone()), self.recorder.clone(), self.image_ledger.clone());
         let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));
         self.sim.client("clerks", async move {
             until(&ready).await;
             let mut clerks = Vec::new();
             for node in 1..=CLERKS {
                 let program = Program::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
-                let clerk = Clerk::new(program, seed, &album).ok_or("a clerk has no node")?;
+                let clerk = Clerk::new(program, seed, &image_ledger).ok_or("a clerk has no node")?;
                 clerks.push(Box::pin(clerk.run(pace, Arc::clone(&stop))));
             }
             join_all(clerks).await;

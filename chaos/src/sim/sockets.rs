@@ -18,9 +18,9 @@ const DIALLED_EVERY: Duration = Duration::from_secs(1);
 /// The cut links on which a connection attempt gets no response. On other cut links the simulator refuses the attempt at once,
 /// like a router that knows of the outage. Clones share the same set.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Silent(Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>);
+pub(crate) struct BlackholedLinks(Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>);
 
-impl Silent {
+impl BlackholedLinks {
     /// Replaces the set. Each pair is a source address and a destination address.
     pub(crate) fn set(&self, links: BTreeSet<(IpAddr, IpAddr)>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = links;
@@ -34,17 +34,17 @@ impl Silent {
 
 /// The simulated network for clients. Must be used on a simulated host.
 pub(crate) fn network() -> Network {
-    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), Silent::default(), Line::default())
+    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), BlackholedLinks::default(), Line::default())
 }
 
 /// The simulated network for the node at the address `own`.
-pub(crate) fn network_of(own: IpAddr, silent: Silent, line: Line) -> Network {
+pub(crate) fn network_of(own: IpAddr, silent: BlackholedLinks, line: Line) -> Network {
     Network::Foreign(Arc::new(Simulated { own, silent, line }))
 }
 
 struct Simulated {
     own: IpAddr,
-    silent: Silent,
+    silent: BlackholedLinks,
     line: Line,
 }
 

@@ -6,7 +6,7 @@
 
 use super::cluster::{Cluster, Options, simulation};
 use anyhow::{Context as _, anyhow};
-use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::desk::BookingClient;
 use plantao_chaos_common::ground::{median_and_worst, millis};
 use plantao_client::identity::Kind;
 use serde::Serialize;
@@ -62,7 +62,7 @@ async fn measure(cluster: &Cluster, line_kbit: u64) -> anyhow::Result<Figures> {
     timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
     let leader = cluster.leader_now().context("nobody leads")?;
     // Connect through another node, so that the leader sends nothing to the client.
-    let desk = Desk::open(cluster.way(Kind::Integration, leader)?).await?;
+    let desk = BookingClient::open(cluster.way(Kind::Integration, leader)?).await?;
     cluster.lines.values().for_each(|line| line.limit(line_kbit * 1_000));
     sleep(WARM_UP_TIME).await;
 

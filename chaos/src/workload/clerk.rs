@@ -8,7 +8,7 @@
 //!   forgotten the response when the link returns.
 
 use super::{Clinic, ImageLedger, Photographer, Program, World, day_of, requests};
-use crate::history::{Booking, Life, Operation, Outcome, Stage};
+use crate::history::{Booking, Operation, Outcome, Stage, WriteDeadline};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::provisional::is_provisional;
@@ -57,14 +57,14 @@ pub(crate) struct Clerk<W> {
 
 impl<W: World> Clerk<W> {
     /// Makes a clerk from a client whose number comes from [`clerk_at`]. Returns `None` if the cluster has no such node.
-    pub(crate) fn new(mut program: Program<W>, seed: u64, album: &ImageLedger) -> Option<Self> {
+    pub(crate) fn new(mut program: Program<W>, seed: u64, image_ledger: &ImageLedger) -> Option<Self> {
         let node = node_of_clerk(program.number);
         let all = program.world.cluster(program.number);
         let own = all.only(all.addresses().get(node.checked_sub(1)?)?)?;
         let policy =
             RetryPolicy { attempt_timeout: ATTEMPT_TIMEOUT, read_deadline: ATTEMPT_TIMEOUT, ..own.policy().clone() };
         program.cluster = own.with_policy(policy).accepting_provisional();
-        let photographer = Photographer::new(&program.world, program.number, seed, &program.clinic, album);
+        let photographer = Photographer::new(&program.world, program.number, seed, &program.clinic, image_ledger);
         let photographer = photographer.through(own.accepting_provisional());
         let home = program.clinic.home_of(node);
         Some(Self { program, photographer, home, waiting: 0, welcomed: BTreeSet::new() })
@@ -74,7 +74,7 @@ impl<W: World> Clerk<W> {
     pub(crate) async fn run(mut self, pace: u32, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             self.turn();
-            if self.waiting > 0 && self.program.chance.percent(4) {
+            if self.waiting > 0 && self.program.rng.percent(4) {
                 let unit = self.unit();
                 Box::pin(self.photographer.store_once(self.program.number, unit)).await;
             }
@@ -87,7 +87,7 @@ impl<W: World> Clerk<W> {
                 1..HURRIED_MAX => HURRY,
                 _ => REST,
             };
-            tokio::time::sleep(self.program.chance.between(least, most) * pace).await;
+            tokio::time::sleep(self.program.rng.between(least, most) * pace).await;
         }
     }
 
@@ -115,23 +115,23 @@ impl<W: World> Clerk<W> {
         if self.welcomed.insert(note) {
             return Operation::AddRecord { record: note, patient, unit, value: self.program.value() };
         }
-        match self.program.chance.below(100) {
+        match self.program.rng.below(100) {
             0..15 => self.amend_or_read(note),
             15..25 => {
-                let record = self.program.chance.id();
+                let record = self.program.rng.id();
                 Operation::AddRecord { record, patient, unit, value: self.program.value() }
             }
             25..40 => {
                 let record = self.hot_record();
                 self.amend_or_read(record)
             }
-            40..45 => Operation::ReadRecord { record: self.hot_record(), local: self.program.chance.percent(30) },
+            40..45 => Operation::ReadRecord { record: self.hot_record(), local: self.program.rng.percent(30) },
             45..65 => self.book(),
             65..78 => self.change_or_book(),
             78..91 => self.move_or_book(),
             _ => {
                 let (from_ms, to_ms) = Clinic::day(self.program.day);
-                Operation::ListAgenda { unit: self.unit(), from_ms, to_ms, local: self.program.chance.percent(30) }
+                Operation::ListAgenda { unit: self.unit(), from_ms, to_ms, local: self.program.rng.percent(30) }
             }
         }
     }
@@ -139,7 +139,7 @@ impl<W: World> Clerk<W> {
     /// Picks a record of the clerk's unit that all clients contend for.
     fn hot_record(&mut self) -> Id {
         loop {
-            let (record, _, unit) = self.program.hot();
+            let (record, _, unit) = self.program.pick_hot_record();
             if unit == self.unit() {
                 return record;
             }
@@ -155,29 +155,29 @@ impl<W: World> Clerk<W> {
 
     fn book(&mut self) -> Operation {
         let unit = self.unit();
-        let Program { clinic, chance, day, .. } = &mut self.program;
-        let (patient, slot) = (clinic.patient(chance), clinic.slot_in(unit, *day, chance));
-        Operation::Book { appointment: chance.id(), patient, slot }
+        let Program { clinic, rng, day, .. } = &mut self.program;
+        let (patient, slot) = (clinic.patient(rng), clinic.slot_in(unit, *day, rng));
+        Operation::Book { appointment: rng.id(), patient, slot }
     }
 
     fn change_or_book(&mut self) -> Operation {
         let Some(Booking { id, version, .. }) = self.program.known() else { return self.book() };
-        let to = if self.program.chance.percent(50) { Stage::Arrived } else { Stage::Cancelled };
+        let to = if self.program.rng.percent(50) { Stage::Arrived } else { Stage::Cancelled };
         Operation::Change { appointment: id, seen: version, to }
     }
 
     fn move_or_book(&mut self) -> Operation {
         let Some(booking) = self.program.known() else { return self.book() };
         let unit = self.unit();
-        let slot = self.program.clinic.slot_in(unit, day_of_booking(&booking), &mut self.program.chance);
+        let slot = self.program.clinic.slot_in(unit, day_of_booking(&booking), &mut self.program.rng);
         Operation::Move { appointment: booking.id, seen: booking.version, slot }
     }
 
     /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn call(&mut self, operation: &Operation) -> bool {
         let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFE_MS);
-        let header = v1::RequestHeader { request_id: self.program.chance.id().to_wire(), not_after_ms };
-        let sent = (!operation.is_read()).then_some((&header, Life { not_after_ms, for_ms: WRITE_LIFE_MS }));
+        let header = v1::RequestHeader { request_id: self.program.rng.id().to_wire(), not_after_ms };
+        let sent = (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, for_ms: WRITE_LIFE_MS }));
         let Some(begun) = self.program.begin(operation, sent, false) else { return false };
         let outcome = match sent {
             Some(_) => Box::pin(requests::write(&self.program.cluster, operation, &header)).await,
@@ -199,7 +199,7 @@ impl<W: World> Clerk<W> {
         {
             self.welcomed.insert(*patient);
         }
-        if let Some(lesson) = lesson(outcome) {
+        if let Some(lesson) = as_ordinary_outcome(outcome) {
             self.program.learn(operation, &lesson);
         }
     }
@@ -207,12 +207,12 @@ impl<W: World> Clerk<W> {
 
 /// Converts a response to the ordinary outcome that the clerk learns from. A clerk takes a provisional version only from the
 /// request that created it, so that the checks know which request that was.
-fn lesson(outcome: &Outcome) -> Option<Outcome> {
+fn as_ordinary_outcome(outcome: &Outcome) -> Option<Outcome> {
     match outcome {
         &Outcome::Provisional { version, changed } => {
             (changed || !is_provisional(version)).then_some(Outcome::Confirmed { version, changed, index: 0 })
         }
-        Outcome::Forecast(forecast) => lesson(forecast),
+        Outcome::Forecast(forecast) => as_ordinary_outcome(forecast),
         Outcome::Record { version, .. } | Outcome::Refused { current_version: Some(version), .. }
             if is_provisional(*version) =>
         {

@@ -2,9 +2,9 @@
 //! eight 15-minute slots. All ids follow from the seed, so clients need not share them.
 
 use super::{World, requests};
-use crate::history::{Call, Life, Operation, Outcome, Recorder, Slot};
+use crate::history::{Call, Operation, Outcome, Recorder, Slot, WriteDeadline};
 use plantao_chaos_common::ground::nanos;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::Id;
 use plantao_proto::public::v1;
 use std::time::Duration;
@@ -65,8 +65,8 @@ impl Clinic {
 
     /// Derives the clinic's ids from a seed.
     pub(crate) fn of(seed: u64) -> Self {
-        let mut chance = Chance::of(seed, CLINIC_IDS_STREAM);
-        let mut ids = |count: usize| (0..count).map(|_| chance.id()).collect::<Vec<_>>();
+        let mut rng = SeededRng::of(seed, CLINIC_IDS_STREAM);
+        let mut ids = |count: usize| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
         let units = ids(2);
         let rooms = ids(4).into_iter().enumerate().map(|(nth, room)| (room, units[nth % 2])).collect();
         let (practitioners, patients) = (ids(4), ids(4));
@@ -75,17 +75,17 @@ impl Clinic {
 
     /// Registers the units, professionals, rooms and patients, and records these calls in the history.
     pub(crate) async fn prepare(&self, world: &impl World, recorder: &Recorder) -> Result<(), NotPrepared> {
-        let mut chance = Chance::of(self.seed, CLINIC_IDS_STREAM + 1);
+        let mut rng = SeededRng::of(self.seed, CLINIC_IDS_STREAM + 1);
         let cluster = world.cluster(PREPARING);
         for operation in self.registrations() {
             let life_ms = i64::try_from(REGISTRATION_LIFE.as_millis()).unwrap_or(0);
-            let request = chance.id();
+            let request = rng.id();
             let not_after_ms = world.unix_ms().saturating_add(life_ms);
             let header = v1::RequestHeader { request_id: request.to_wire(), not_after_ms };
             let begun = recorder.begin(Call {
                 client: PREPARING,
                 request: Some(request),
-                life: Some(Life { not_after_ms, for_ms: life_ms }),
+                life: Some(WriteDeadline { not_after_ms, for_ms: life_ms }),
                 again: false,
                 opts_in: false,
                 operation: operation.clone(),
@@ -137,19 +137,19 @@ impl Clinic {
 
     /// Returns the ids of the day's new patient in unit `nth`, and of the first note about that patient.
     pub(super) fn newcomer(&self, day: u64, nth: usize) -> (Id, Id) {
-        let mut chance = Chance::of(self.seed, NEWCOMERS + day * self.units.len() as u64 + nth as u64);
-        (chance.id(), chance.id())
+        let mut rng = SeededRng::of(self.seed, NEWCOMERS + day * self.units.len() as u64 + nth as u64);
+        (rng.id(), rng.id())
     }
 
     /// The `nth` record of an epoch, with its patient and unit.
     pub(super) fn hot_record(&self, epoch: u64, nth: u64) -> (Id, Id, Id) {
-        let record = Chance::of(self.seed, HOT + epoch * Self::HOT_RECORDS + nth).id();
+        let record = SeededRng::of(self.seed, HOT + epoch * Self::HOT_RECORDS + nth).id();
         let at = usize::try_from(nth).unwrap_or(0);
         (record, self.patients[at % self.patients.len()], self.units[at % self.units.len()])
     }
 
-    pub(super) fn unit(&self, chance: &mut Chance) -> Id {
-        chance.one_of(&self.units).copied().unwrap_or(self.units[0])
+    pub(super) fn unit(&self, rng: &mut SeededRng) -> Id {
+        rng.one_of(&self.units).copied().unwrap_or(self.units[0])
     }
 
     /// Returns pairs of a patient and that patient's consent.
@@ -158,30 +158,30 @@ impl Clinic {
     }
 
     /// Picks a random patient, and returns the ids of the patient and the consent.
-    pub(super) fn consent(&self, chance: &mut Chance) -> (Id, Id) {
-        let nth = usize::try_from(chance.below(self.patients.len() as u64)).unwrap_or(0);
+    pub(super) fn consent(&self, rng: &mut SeededRng) -> (Id, Id) {
+        let nth = usize::try_from(rng.below(self.patients.len() as u64)).unwrap_or(0);
         (self.patients[nth], self.consents[nth])
     }
 
-    pub(super) fn patient(&self, chance: &mut Chance) -> Id {
-        chance.one_of(&self.patients).copied().unwrap_or(self.patients[0])
+    pub(super) fn patient(&self, rng: &mut SeededRng) -> Id {
+        rng.one_of(&self.patients).copied().unwrap_or(self.patients[0])
     }
 
     /// Picks a slot of 15 to 45 minutes with any professional. Professionals work in both units, so the units contend for them.
-    pub(super) fn slot(&self, day: u64, chance: &mut Chance) -> Slot {
-        let (room, unit) = chance.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
-        let practitioner = chance.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
+    pub(super) fn slot(&self, day: u64, rng: &mut SeededRng) -> Slot {
+        let (room, unit) = rng.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
+        let practitioner = rng.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
         let quarter = |n: u64| i64::try_from(n).unwrap_or(0) * QUARTER_MS;
-        let start_ms = Self::day(day).0 + quarter(32 + chance.below(QUARTERS));
-        Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + chance.below(3)) }
+        let start_ms = Self::day(day).0 + quarter(32 + rng.below(QUARTERS));
+        Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + rng.below(3)) }
     }
 
     /// Picks a slot in a room of `unit`. Half of these slots are in the afternoon, where few clients book.
-    pub(super) fn slot_in(&self, unit: Id, day: u64, chance: &mut Chance) -> Slot {
+    pub(super) fn slot_in(&self, unit: Id, day: u64, rng: &mut SeededRng) -> Slot {
         let rooms: Vec<Id> = self.rooms.iter().filter(|(_, of)| *of == unit).map(|(room, _)| *room).collect();
-        let slot = self.slot(day, chance);
-        let room = chance.one_of(&rooms).copied().unwrap_or(slot.room);
-        let later_ms = if chance.percent(50) { AFTERNOON_MS } else { 0 };
+        let slot = self.slot(day, rng);
+        let room = rng.one_of(&rooms).copied().unwrap_or(slot.room);
+        let later_ms = if rng.percent(50) { AFTERNOON_MS } else { 0 };
         Slot { unit, room, start_ms: slot.start_ms + later_ms, end_ms: slot.end_ms + later_ms, ..slot }
     }
 
@@ -209,10 +209,10 @@ mod tests {
         assert_ne!(one.registrations(), other.registrations());
         assert_eq!(one.hot_record(3, 1), same.hot_record(3, 1));
         assert_ne!(one.hot_record(3, 1).0, one.hot_record(4, 1).0);
-        let mut chance = Chance::of(1, 1);
+        let mut rng = SeededRng::of(1, 1);
         for day in [0, 1, 500] {
             for _ in 0..200 {
-                let slot = one.slot(day, &mut chance);
+                let slot = one.slot(day, &mut rng);
                 assert_eq!((day_of(slot.start_ms), day_of(slot.end_ms - 1)), (day as i64, day as i64));
                 assert!(one.rooms.contains(&(slot.room, slot.unit)));
             }

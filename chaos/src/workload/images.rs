@@ -6,7 +6,7 @@ use super::clinic::NEEDLE;
 use super::{Clinic, World};
 use bytes::Bytes;
 use plantao_chaos_common::ground::nanos;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::images::{NewDocument, NewImage, PutError, PutOptions, ReadError, upload_id};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1;
@@ -57,7 +57,7 @@ const VALID_FROM_MS: i64 = -24 * 60 * 60 * 1_000;
 
 /// One image of the workload.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Stored {
+pub(crate) struct StoredImage {
     content: u64,
     /// The time at which the cluster acknowledged the image.
     pub(crate) acknowledged_ns: Option<u64>,
@@ -65,7 +65,7 @@ pub(crate) struct Stored {
 
 /// The result of reading an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Sight {
+pub(crate) enum ReadResult {
     /// The bytes match the upload.
     Right,
     /// The bytes differ from the upload.
@@ -80,15 +80,15 @@ pub(crate) enum Sight {
 
 /// One read of an image.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Look {
+pub(crate) struct ImageRead {
     pub(crate) image: Id,
     pub(crate) begun_ns: u64,
-    pub(crate) sight: Sight,
+    pub(crate) sight: ReadResult,
 }
 
 /// A file that a node took into its outbox.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Kept {
+pub(crate) struct OutboxFile {
     pub(crate) image: Id,
     /// The number of the client that sent the file.
     pub(crate) client: u32,
@@ -97,31 +97,31 @@ pub(crate) struct Kept {
 }
 
 #[derive(Debug, Default)]
-struct Pages {
-    kept: Vec<Kept>,
-    stored: BTreeMap<Id, Stored>,
-    looks: Vec<Look>,
+struct LedgerState {
+    kept: Vec<OutboxFile>,
+    stored: BTreeMap<Id, StoredImage>,
+    looks: Vec<ImageRead>,
     /// Responses to uploads that the workload should never get.
     odd: Vec<(Id, String)>,
 }
 
 /// The photographers' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ImageLedger(Arc<Mutex<Pages>>);
+pub(crate) struct ImageLedger(Arc<Mutex<LedgerState>>);
 
 impl ImageLedger {
-    fn with<T>(&self, look: impl FnOnce(&mut Pages) -> T) -> T {
+    fn with<T>(&self, look: impl FnOnce(&mut LedgerState) -> T) -> T {
         // Each change is one insertion, so the album is consistent even if the lock is poisoned.
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Every image that a client began to store.
-    pub(crate) fn stored(&self) -> BTreeMap<Id, Stored> {
+    pub(crate) fn stored(&self) -> BTreeMap<Id, StoredImage> {
         self.with(|pages| pages.stored.clone())
     }
 
     /// All reads of images, in the order in which they ended.
-    pub(crate) fn looks(&self) -> Vec<Look> {
+    pub(crate) fn looks(&self) -> Vec<ImageRead> {
         self.with(|pages| pages.looks.clone())
     }
 
@@ -131,7 +131,7 @@ impl ImageLedger {
     }
 
     /// Every file that got a provisional response.
-    pub(crate) fn kept(&self) -> Vec<Kept> {
+    pub(crate) fn kept(&self) -> Vec<OutboxFile> {
         self.with(|pages| pages.kept.clone())
     }
 
@@ -144,11 +144,11 @@ impl ImageLedger {
         });
     }
 
-    fn one_of(&self, chance: &mut Chance) -> Option<(Id, Stored)> {
+    fn one_of(&self, rng: &mut SeededRng) -> Option<(Id, StoredImage)> {
         self.with(|pages| {
             // Prefer the newest images, because those can still be affected by a bug.
-            let among = pages.stored.len().min(if chance.percent(70) { 6 } else { usize::MAX }) as u64;
-            let nth = usize::try_from(chance.below(among)).unwrap_or(0);
+            let among = pages.stored.len().min(if rng.percent(70) { 6 } else { usize::MAX }) as u64;
+            let nth = usize::try_from(rng.below(among)).unwrap_or(0);
             pages.stored.iter().nth_back(nth).map(|(id, stored)| (*id, *stored))
         })
     }
@@ -156,13 +156,13 @@ impl ImageLedger {
 
 /// Generates the bytes of the content with this number.
 fn content(seed: u64, number: u64) -> Bytes {
-    let mut chance = Chance::of(seed, STREAM + 1 + number);
+    let mut rng = SeededRng::of(seed, STREAM + 1 + number);
     let nth = usize::try_from(number).unwrap_or(0) % LENGTHS.len();
     let length = if number < CARELESS_CONTENTS { LENGTHS[nth] } else { CARELESS_LENGTH };
     let mut bytes = HEAD.to_vec();
     bytes.resize(length, 0);
     for eight in bytes[HEAD.len()..].chunks_mut(8) {
-        eight.copy_from_slice(&chance.word().to_be_bytes()[..eight.len()]);
+        eight.copy_from_slice(&rng.word().to_be_bytes()[..eight.len()]);
     }
     bytes[NEEDLE_AT..][..NEEDLE.len()].copy_from_slice(NEEDLE.as_bytes());
     // The client library refuses a JPEG without an end marker. The zero stops it from parsing random bytes as a segment's length.
@@ -171,7 +171,7 @@ fn content(seed: u64, number: u64) -> Bytes {
     bytes.into()
 }
 
-impl Stored {
+impl StoredImage {
     /// The bytes that were uploaded for this image.
     pub(crate) fn bytes(&self, seed: u64) -> Bytes {
         content(seed, self.content)
@@ -215,7 +215,7 @@ fn as_document(image: &NewImage, content: u64) -> Option<NewDocument> {
 }
 
 /// Reads the range `part` of an image, and compares it with the same range of the uploaded bytes.
-pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Range<usize>) -> Sight {
+pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Range<usize>) -> ReadResult {
     let mut bytes = Vec::with_capacity(part.len());
     let (offset, length) = (part.start as u64, part.len() as u64);
     let request = v1::ReadImageRequest { image_id: image.to_wire(), offset, length, ..Default::default() };
@@ -224,21 +224,21 @@ pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Ran
         Ok(())
     });
     match Box::pin(read).await {
-        Ok(_) if stored.get(part).is_some_and(|part| part == bytes) => Sight::Right,
-        Ok(_) | Err(ReadError::OtherDigest) => Sight::Other,
-        Err(ReadError::Call(Error::NotFound(_))) => Sight::Absent,
+        Ok(_) if stored.get(part).is_some_and(|part| part == bytes) => ReadResult::Right,
+        Ok(_) | Err(ReadError::OtherDigest) => ReadResult::Other,
+        Err(ReadError::Call(Error::NotFound(_))) => ReadResult::Absent,
         // A read needs the image's manifest, key and chunks, and any of them may be temporarily unreachable.
-        Err(ReadError::Call(Error::Unavailable(_) | Error::Unknown { .. })) => Sight::NotToBeHad,
+        Err(ReadError::Call(Error::Unavailable(_) | Error::Unknown { .. })) => ReadResult::NotToBeHad,
         // A node whose clock is years ahead considers every certificate expired.
-        Err(ReadError::Call(Error::Denied(answer))) if answer.code.is_none() => Sight::NotToBeHad,
-        Err(ReadError::Call(error)) => Sight::Refused(error.code()),
-        Err(_) => Sight::Refused(None),
+        Err(ReadError::Call(Error::Denied(answer))) if answer.code.is_none() => ReadResult::NotToBeHad,
+        Err(ReadError::Call(error)) => ReadResult::Refused(error.code()),
+        Err(_) => ReadResult::Refused(None),
     }
 }
 
 /// An unfinished upload.
 #[derive(Clone, Copy, Debug)]
-struct Left {
+struct UnfinishedUpload {
     /// The time at which the content is uploaded again.
     due_ns: u64,
     /// The upload may still be open. While it is open, nodes delete no chunk of its patient.
@@ -256,24 +256,24 @@ pub(crate) struct Photographer<W> {
     cluster: Cluster,
     seed: u64,
     clinic: Arc<Clinic>,
-    album: ImageLedger,
-    chance: Chance,
+    image_ledger: ImageLedger,
+    rng: SeededRng,
     is_careless: bool,
     /// The factor by which the pauses between calls are stretched.
     pace: u32,
-    left: Vec<Left>,
+    left: Vec<UnfinishedUpload>,
 }
 
 impl<W: World> Photographer<W> {
     /// Creates the photographer `number` for a seed. Numbers start at 1.
-    pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, album: &ImageLedger) -> Self {
+    pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, image_ledger: &ImageLedger) -> Self {
         Self {
             cluster: world.cluster(number),
             world: world.clone(),
             seed,
             clinic: Arc::clone(clinic),
-            album: album.clone(),
-            chance: Chance::of(seed, STREAM << 1 | u64::from(number)),
+            image_ledger: image_ledger.clone(),
+            rng: SeededRng::of(seed, STREAM << 1 | u64::from(number)),
             is_careless: number.is_multiple_of(CARELESS_EVERY),
             pace: 1,
             left: Vec::new(),
@@ -328,25 +328,25 @@ impl<W: World> Photographer<W> {
     /// Runs until `stop` is set. The call in flight is finished or times out.
     pub(crate) async fn run(mut self, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
-            match self.album.one_of(&mut self.chance) {
-                Some((image, stored)) if !self.is_careless && self.chance.percent(50) => self.look(image, stored).await,
+            match self.image_ledger.one_of(&mut self.rng) {
+                Some((image, stored)) if !self.is_careless && self.rng.percent(50) => self.look(image, stored).await,
                 _ => self.store(&stop).await,
             }
             let [least, most] = if self.is_careless { HURRY } else { PAUSE };
-            tokio::time::sleep(self.chance.between(least, most) * self.pace).await;
+            tokio::time::sleep(self.rng.between(least, most) * self.pace).await;
         }
     }
 
-    async fn look(&mut self, image: Id, stored: Stored) {
+    async fn look(&mut self, image: Id, stored: StoredImage) {
         let begun_ns = self.world.now_ns();
         let bytes = stored.bytes(self.seed);
         let looking = look(&self.cluster, image, &bytes, 0..bytes.len());
-        let sight = tokio::time::timeout(PATIENCE[1], looking).await.unwrap_or(Sight::NotToBeHad);
-        self.album.with(|pages| pages.looks.push(Look { image, begun_ns, sight }));
+        let sight = tokio::time::timeout(PATIENCE[1], looking).await.unwrap_or(ReadResult::NotToBeHad);
+        self.image_ledger.with(|pages| pages.looks.push(ImageRead { image, begun_ns, sight }));
     }
 
     /// Removes and returns an unfinished upload whose repetition is due.
-    fn returning(&mut self) -> Option<Left> {
+    fn returning(&mut self) -> Option<UnfinishedUpload> {
         let now_ns = self.world.now_ns();
         let at = self.left.iter().position(|left| left.due_ns <= now_ns)?;
         Some(self.left.remove(at))
@@ -364,58 +364,59 @@ impl<W: World> Photographer<W> {
             self.give_up(left.upload).await;
         }
         let returning = self.returning();
-        let is_hasty = returning.is_none() && self.is_careless && self.chance.percent(CARELESS_PERCENT);
+        let is_hasty = returning.is_none() && self.is_careless && self.rng.percent(CARELESS_PERCENT);
         let (number, (patient_id, consent_id)) = match returning {
             Some(left) => (left.content, (left.patient, left.consent)),
-            None if is_hasty => (CARELESS_CONTENTS + self.chance.below(1 << 16), self.clinic.consent(&mut self.chance)),
-            None => (self.chance.below(CONTENTS), self.clinic.consent(&mut self.chance)),
+            None if is_hasty => (CARELESS_CONTENTS + self.rng.below(1 << 16), self.clinic.consent(&mut self.rng)),
+            None => (self.rng.below(CONTENTS), self.clinic.consent(&mut self.rng)),
         };
         let resumed = returning.and_then(|left| left.interrupted);
-        let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.chance.id(), self.clinic.unit(&mut self.chance)));
+        let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.rng.id(), self.clinic.unit(&mut self.rng)));
         let new = new_image(image_id, unit_id, (patient_id, consent_id));
-        let stored = Stored { content: number, acknowledged_ns: None };
-        self.album.with(|pages| pages.stored.insert(new.image_id, stored));
+        let stored = StoredImage { content: number, acknowledged_ns: None };
+        self.image_ledger.with(|pages| pages.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
         let is_interrupted = self.is_careless && returning.is_some() && resumed.is_none();
         loop {
             let [least, most] = if is_hasty || is_interrupted { UNFINISHED_UPLOAD_TIMEOUT } else { PATIENCE };
-            let patience = self.chance.between(least, most);
+            let patience = self.rng.between(least, most);
             let putting = self.put(&new, number, bytes.clone(), patience);
             match tokio::time::timeout(patience, Box::pin(putting)).await {
-                Ok(Ok(_)) => return self.album.acknowledged(new.image_id, self.world.now_ns()),
+                Ok(Ok(_)) => return self.image_ledger.acknowledged(new.image_id, self.world.now_ns()),
                 Ok(Err(error)) => self.judge(new.image_id, &error),
                 Err(_) => {}
             }
-            match self.chance.below(100) {
+            match self.rng.below(100) {
                 _ if is_interrupted => break,
                 // Retry with the same ids, as a restarted client does, unless the run is stopping.
                 0..60 if !is_hasty && !stop.load(Ordering::Relaxed) => {}
                 0..85 => break self.give_up(new.upload_id).await,
                 _ => break,
             }
-            tokio::time::sleep(self.chance.between(PAUSE[0], PAUSE[1])).await;
+            tokio::time::sleep(self.rng.between(PAUSE[0], PAUSE[1])).await;
         }
         let [least, most] = if is_interrupted { INTERRUPTION } else { RETURN };
-        let after = self.chance.between(least, most) * self.pace;
+        let after = self.rng.between(least, most) * self.pace;
         let due_ns = self.world.now_ns().saturating_add(nanos(after));
         let (upload, patient, consent) = (new.upload_id, patient_id, consent_id);
         let interrupted = is_interrupted.then_some((image_id, unit_id));
-        self.left.push(Left { due_ns, upload, content: number, patient, consent, interrupted });
+        self.left.push(UnfinishedUpload { due_ns, upload, content: number, patient, consent, interrupted });
     }
 
     /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
     pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
-        let number = self.chance.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
-        let new = new_image(self.chance.id(), unit, self.clinic.consent(&mut self.chance));
+        let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
+        let new = new_image(self.rng.id(), unit, self.clinic.consent(&mut self.rng));
         let (image, begun_ns) = (new.image_id, self.world.now_ns());
-        self.album.with(|pages| pages.stored.insert(image, Stored { content: number, acknowledged_ns: None }));
+        self.image_ledger
+            .with(|pages| pages.stored.insert(image, StoredImage { content: number, acknowledged_ns: None }));
         let putting = self.put(&new, number, content(self.seed, number), CLERKS_PATIENCE);
         match tokio::time::timeout(CLERKS_PATIENCE, Box::pin(putting)).await {
             Ok(Ok(told)) if told.image.as_ref().is_some_and(|image| image.provisional) => {
-                let kept = Kept { image, client, begun_ns, answered_ns: self.world.now_ns() };
-                self.album.with(|pages| pages.kept.push(kept));
+                let kept = OutboxFile { image, client, begun_ns, answered_ns: self.world.now_ns() };
+                self.image_ledger.with(|pages| pages.kept.push(kept));
             }
-            Ok(Ok(_)) => self.album.acknowledged(image, self.world.now_ns()),
+            Ok(Ok(_)) => self.image_ledger.acknowledged(image, self.world.now_ns()),
             Ok(Err(error)) => self.judge(image, &error),
             Err(_) => {}
         }
@@ -447,7 +448,7 @@ impl<W: World> Photographer<W> {
             _ => true,
         };
         if is_odd {
-            self.album.with(|pages| pages.odd.push((image, format!("{error:?}"))));
+            self.image_ledger.with(|pages| pages.odd.push((image, format!("{error:?}"))));
         }
     }
 }

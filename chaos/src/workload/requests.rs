@@ -216,10 +216,10 @@ pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u
 }
 
 /// Builds the outcome of a read, and wraps it in `Forecast` if the node marks the response as provisional.
-fn shown(told: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
-    let told = told?;
-    let outcome = answer(AsOf { index: told.index, node: told.node_id });
-    Some(if told.provisional { Outcome::Forecast(Box::new(outcome)) } else { outcome })
+fn shown(wire_value: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
+    let wire_value = wire_value?;
+    let outcome = answer(AsOf { index: wire_value.index, node: wire_value.node_id });
+    Some(if wire_value.provisional { Outcome::Forecast(Box::new(outcome)) } else { outcome })
 }
 
 fn slot_to_wire(slot: &Slot) -> v1::Slot {
@@ -232,9 +232,9 @@ fn slot_to_wire(slot: &Slot) -> v1::Slot {
     }
 }
 
-fn booking(told: &v1::Appointment) -> Option<Booking> {
+fn booking(wire_value: &v1::Appointment) -> Option<Booking> {
     let id = |bytes: &Bytes| Id::from_wire(bytes).ok();
-    let slot = told.slot.as_ref()?;
+    let slot = wire_value.slot.as_ref()?;
     let slot = Slot {
         unit: id(&slot.unit_id)?,
         practitioner: id(&slot.practitioner_id)?,
@@ -242,7 +242,7 @@ fn booking(told: &v1::Appointment) -> Option<Booking> {
         start_ms: slot.start_ms,
         end_ms: slot.end_ms,
     };
-    let stage = match told.state() {
+    let stage = match wire_value.state() {
         v1::AppointmentState::Booked => Stage::Booked,
         v1::AppointmentState::Arrived => Stage::Arrived,
         v1::AppointmentState::Closed => Stage::Closed,
@@ -250,7 +250,13 @@ fn booking(told: &v1::Appointment) -> Option<Booking> {
         v1::AppointmentState::NoShow => Stage::NoShow,
         v1::AppointmentState::Unspecified => return None,
     };
-    Some(Booking { id: id(&told.id)?, patient: id(&told.patient_id)?, slot, stage, version: told.version })
+    Some(Booking {
+        id: id(&wire_value.id)?,
+        patient: id(&wire_value.patient_id)?,
+        slot,
+        stage,
+        version: wire_value.version,
+    })
 }
 
 /// The kind of every document. The rules read this field, so it is never encrypted. A planted bug puts patient data here, to

@@ -133,7 +133,7 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         Some((saved.current, std::fs::read(&context.cert).ok(), context.endpoints, context.authority))
     };
     let earlier = state();
-    if reach(&node, authority.cluster(), contexts, session).await? == Reached::Node {
+    if reach(&node, authority.cluster(), contexts, session).await? == EndpointKind::Node {
         let directory = contexts.with_file_name(authority.cluster().as_str());
         let name = args.name.map_or_else(|| computer_name(&authority, &directory), Ok)?;
         check_is_boxed(&directory, &name)?;
@@ -159,20 +159,20 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reached {
+enum EndpointKind {
     Node,
     /// The address is a temporary relay, and this computer's existing context was updated to use it.
     StandIn,
 }
 
 /// Waits until the node answers. Nothing is written before that, so an operator who gives up keeps their access.
-async fn reach(node: &Ports, network: &Slug, contexts: &Path, session: &Session) -> Result<Reached, Failure> {
+async fn reach(node: &Ports, network: &Slug, contexts: &Path, session: &Session) -> Result<EndpointKind, Failure> {
     let (lang, until, mut told) = (session.out.lang, Instant::now() + session.patience(), String::new());
     loop {
-        let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(Reached::Node) };
+        let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(EndpointKind::Node) };
         let only_relays = try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
         if only_relays && follow_moved_hub(node, network.as_str(), contexts, &session.options()).await.is_some() {
-            return Ok(Reached::StandIn);
+            return Ok(EndpointKind::StandIn);
         }
         let obstacle = if only_relays {
             say!(lang, "install-only-relay", host = node.host)

@@ -29,7 +29,7 @@ pub(crate) struct EventsArgs {
 
 /// An event, and the node that reported it.
 #[derive(Debug)]
-struct Told {
+struct ReportedEvent {
     by: String,
     by_id: u64,
     event: Event,
@@ -82,7 +82,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
     Ok(Exit::Done)
 }
 
-fn order(told: &Told) -> (i64, u64, u64) {
+fn order(told: &ReportedEvent) -> (i64, u64, u64) {
     (told.event.at_ms, told.by_id, told.event.sequence)
 }
 
@@ -90,19 +90,19 @@ fn order(told: &Told) -> (i64, u64, u64) {
 type Lost = (String, String);
 
 /// Reads all events that one node has retained.
-async fn kept(mut follower: EventFollower) -> (Vec<Told>, Option<Lost>) {
+async fn kept(mut follower: EventFollower) -> (Vec<ReportedEvent>, Option<Lost>) {
     let (mut told, mut lost, mut by) = (Vec::new(), None, (0, follower.address().to_owned()));
     while let Some(next) = follower.next().await {
         match next {
             Followed::Of(of) => by = (of.node_id, of.node_name),
-            Followed::Event(event) => told.push(Told { by: by.1.clone(), by_id: by.0, event: *event }),
+            Followed::Event(event) => told.push(ReportedEvent { by: by.1.clone(), by_id: by.0, event: *event }),
             Followed::Lost(error) => lost = Some((follower.address().to_owned(), chain(&error))),
         }
     }
     (told, lost)
 }
 
-async fn follow(mut follower: EventFollower, tell: mpsc::Sender<Result<Told, Lost>>) {
+async fn follow(mut follower: EventFollower, tell: mpsc::Sender<Result<ReportedEvent, Lost>>) {
     let mut by = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         let told = match next {
@@ -110,7 +110,7 @@ async fn follow(mut follower: EventFollower, tell: mpsc::Sender<Result<Told, Los
                 by = (of.node_id, of.node_name);
                 continue;
             }
-            Followed::Event(event) => Ok(Told { by: by.1.clone(), by_id: by.0, event: *event }),
+            Followed::Event(event) => Ok(ReportedEvent { by: by.1.clone(), by_id: by.0, event: *event }),
             Followed::Lost(error) => Err((follower.address().to_owned(), chain(&error))),
         };
         if tell.send(told).await.is_err() {
@@ -119,7 +119,7 @@ async fn follow(mut follower: EventFollower, tell: mpsc::Sender<Result<Told, Los
     }
 }
 
-fn print(session: &Session, told: &Told) -> Result<(), Failure> {
+fn print(session: &Session, told: &ReportedEvent) -> Result<(), Failure> {
     session.out.raw(line(session.out.format, session.out.lang, &session.zone, told).as_bytes())
 }
 
@@ -174,7 +174,7 @@ pub(super) const fn event_key(kind: EventKind) -> &'static str {
 }
 
 /// Formats an event as one line in every format, because a stream has no end at which a JSON document could close.
-fn line(format: Format, lang: Lang, zone: &Zone, told: &Told) -> String {
+fn line(format: Format, lang: Lang, zone: &Zone, told: &ReportedEvent) -> String {
     let event = &told.event;
     if format.is_json() {
         let named = |id: u64, name: &str| (id != 0).then(|| name.to_owned());
@@ -219,7 +219,7 @@ pub(crate) mod samples {
 
     pub(crate) fn lines() -> String {
         let kinds = (1..=16).filter_map(|kind| EventKind::try_from(kind).ok());
-        let events: Vec<Told> = kinds
+        let events: Vec<ReportedEvent> = kinds
             .zip(1..)
             .map(|(kind, sequence)| {
                 let pair = matches!(
@@ -244,7 +244,7 @@ pub(crate) mod samples {
                     message: if warning { "cofre\u{1b}[2J does not answer" } else { "" }.into(),
                     count: u64::from(kind == EventKind::CopiesBad) * 2,
                 };
-                Told { by: "jardins".into(), by_id: 2, event }
+                ReportedEvent { by: "jardins".into(), by_id: 2, event }
             })
             .collect();
         [(Format::Table, Lang::PtBr), (Format::Table, Lang::En), (Format::Tsv, Lang::En), (Format::Jsonl, Lang::PtBr)]

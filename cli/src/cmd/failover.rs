@@ -29,7 +29,7 @@ pub(crate) struct FailoverArgs {
     yes: bool,
 }
 
-struct Done {
+struct FailoverResult {
     to: u64,
     name: String,
     term: u64,
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
             let request =
                 TransferLeadershipRequest { to_node_id: id, expect_leader_id, reason: reason.clone(), failback: false };
             match cluster.transfer_leadership(request).await {
-                Ok(done) => Some(Done {
+                Ok(done) => Some(FailoverResult {
                     to: id,
                     name: name.clone(),
                     term: done.term,
@@ -83,7 +83,14 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
             let stood = node.stand_for_election(StandForElectionRequest { node_id: id, reason }).await;
             let stood = stood.map_err(Failure::of_lead)?;
             let leader_silent_ms = stood.leader_silent_ms;
-            Done { to: id, name, term: stood.term, changed: stood.changed, elected: stood.changed, leader_silent_ms }
+            FailoverResult {
+                to: id,
+                name,
+                term: stood.term,
+                changed: stood.changed,
+                elected: stood.changed,
+                leader_silent_ms,
+            }
         }
     };
     session.out.report(&view(session.out.lang, &done))?;
@@ -96,7 +103,7 @@ fn admin_of(cluster: &Cluster, asked: &[Asked], id: u64) -> Option<AdminNode> {
     Session::nodes(cluster).into_iter().find(|node| node.address() == found.address)
 }
 
-fn view(lang: Lang, done: &Done) -> Report {
+fn view(lang: Lang, done: &FailoverResult) -> Report {
     let say = if done.changed {
         text!("lead-leads", node = done.name, term = done.term, elected = done.elected)
     } else {
@@ -126,7 +133,7 @@ pub(crate) mod samples {
     use super::*;
 
     pub(crate) fn elected(lang: Lang) -> Report {
-        let done = Done {
+        let done = FailoverResult {
             to: 2,
             name: "jardins".into(),
             term: 20,

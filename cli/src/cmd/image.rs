@@ -16,7 +16,7 @@ use crate::options::OfPatient;
 use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
-use files::{Found, Selection, find};
+use files::{InputFile, Selection, find};
 use futures_util::StreamExt;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::id::{Id, LabelKind};
@@ -123,7 +123,7 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
             let (at, image) = cluster.image(image_of(&image)?).await?;
             let names = Names::of_directory(session, &cluster).await;
             let names = names.and_patients(session, &cluster, std::iter::once(&*image.patient_id)).await;
-            let shown = view::Shown { lang: session.out.lang, zone: &session.zone, now_ms: when::now_ms() };
+            let shown = view::ImageFormatter { lang: session.out.lang, zone: &session.zone, now_ms: when::now_ms() };
             session.list(&view::show(&shown, at.as_ref(), &image, &names))
         }
         ImageCommand::Verify { image } => {
@@ -282,7 +282,12 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 /// Reading the patient is audited, so it happens only if a DICOM header names a patient.
-async fn check_headers(calls: &ClusterCalls, patient: Id, files: &[Found], session: &Session) -> Result<(), Failure> {
+async fn check_headers(
+    calls: &ClusterCalls,
+    patient: Id,
+    files: &[InputFile],
+    session: &Session,
+) -> Result<(), Failure> {
     if files.iter().all(|file| file.header.is_none()) {
         return Ok(());
     }
@@ -332,7 +337,7 @@ fn told(mut puts: Vec<Put>, skipped: &[PathBuf], elapsed: Duration, session: &Se
 async fn put_one(
     cluster: &plantao_client::Cluster,
     common: &Common,
-    file: &Found,
+    file: &InputFile,
     image: &NewImage,
     tell: impl FnMut(Progress),
 ) -> Result<v1::ImageCommitted, PutError> {
@@ -342,7 +347,7 @@ async fn put_one(
 }
 
 impl Common {
-    fn image(&self, file: &Found, placed: Placed, keep_names: bool) -> NewImage {
+    fn image(&self, file: &InputFile, placed: Placed, keep_names: bool) -> NewImage {
         let Placed { id: image_id, taken_ms } = placed;
         let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
         NewImage {

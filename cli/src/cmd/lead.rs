@@ -119,7 +119,7 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
             None => (Change::PreferNodeId(0), text!("lead-preferred-line", node = ""), args.consent),
         },
     };
-    change_policy(&cluster, session, &label, Wanted { change, say, consent }).await
+    change_policy(&cluster, session, &label, PolicyChange { change, say, consent }).await
 }
 
 /// Pauses automatic changes of leader.
@@ -127,14 +127,19 @@ pub(crate) async fn pause(args: Until, session: &Session) -> Result<Exit, Failur
     let (cluster, label) = session.admin()?;
     let at = session.zone.ahead(&args.until)?;
     let say = text!("lead-paused", until = session.zone.minute(at, session.out.lang));
-    change_policy(&cluster, session, &label, Wanted { change: Change::PauseUntilMs(at), say, consent: args.consent })
-        .await
+    change_policy(
+        &cluster,
+        session,
+        &label,
+        PolicyChange { change: Change::PauseUntilMs(at), say, consent: args.consent },
+    )
+    .await
 }
 
 /// Ends a pause.
 pub(crate) async fn resume(consent: Consent, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
-    let wanted = Wanted { change: Change::Resume(Nothing {}), say: text!("lead-resumed"), consent };
+    let wanted = PolicyChange { change: Change::Resume(Nothing {}), say: text!("lead-resumed"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
@@ -152,11 +157,11 @@ async fn start_maintenance(args: StartArgs, session: &Session) -> Result<Exit, F
     let until = session.zone.minute(until_ms, session.out.lang);
     let Some(node) = args.node else {
         let (change, say) = (Change::MaintenanceUntilMs(until_ms), text!("lead-maintained", until));
-        return change_policy(&cluster, session, &label, Wanted { change, say, consent }).await;
+        return change_policy(&cluster, session, &label, PolicyChange { change, say, consent }).await;
     };
     let (node_id, node) = find(&network(&cluster).await?, &node)?;
     let change = Change::NodeMaintenance(NodeMaintenance { node_id, until_ms, force: args.force });
-    let wanted = Wanted { change, say: text!("lead-node-maintained", node, until), consent };
+    let wanted = PolicyChange { change, say: text!("lead-node-maintained", node, until), consent };
     wanted.confirm(session, &label)?;
     let (facts, changed) = wanted.send(&cluster).await?;
     let has_moved = |now: &Status| now.leader.as_ref().is_some_and(|leader| leader.id != node_id);
@@ -173,7 +178,7 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
     let (cluster, label) = session.admin()?;
     let Some(node) = node else {
         let wanted =
-            Wanted { change: Change::StopMaintenance(Nothing {}), say: text!("lead-maintenance-over"), consent };
+            PolicyChange { change: Change::StopMaintenance(Nothing {}), say: text!("lead-maintenance-over"), consent };
         let exit = change_policy(&cluster, session, &label, wanted).await?;
         let moment = |at| session.zone.minute(at, session.out.lang);
         if let Some(left) = network(&cluster).await.ok().and_then(|now| now.node_maintenance(&moment)) {
@@ -182,7 +187,8 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
         return Ok(exit);
     };
     let (node_id, node) = find(&network(&cluster).await?, &node)?;
-    let wanted = Wanted { change: Change::UndrainNodeId(node_id), say: text!("lead-node-returns", node), consent };
+    let wanted =
+        PolicyChange { change: Change::UndrainNodeId(node_id), say: text!("lead-node-returns", node), consent };
     wanted.confirm(session, &label)?;
     // The window ends after the wait, so that a server that is still starting causes no e-mail.
     let is_back = wait_for(&cluster, Duration::from_secs(wait), |now| now.can_rely_on(node_id)).await;
@@ -223,23 +229,24 @@ pub(crate) async fn schedule(
     };
     let say = text!("lead-scheduled-line", to, at = session.zone.minute(at_ms, session.out.lang));
     let change = Change::Schedule(ScheduledSwitchover { at_ms, to_node_id });
-    change_policy(&cluster, session, &label, Wanted { change, say, consent: Consent { reason, yes } }).await
+    change_policy(&cluster, session, &label, PolicyChange { change, say, consent: Consent { reason, yes } }).await
 }
 
 /// Cancels the scheduled switchover.
 pub(crate) async fn cancel(consent: Consent, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
-    let wanted = Wanted { change: Change::CancelSchedule(Nothing {}), say: text!("lead-schedule-cancelled"), consent };
+    let wanted =
+        PolicyChange { change: Change::CancelSchedule(Nothing {}), say: text!("lead-schedule-cancelled"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
-struct Wanted {
+struct PolicyChange {
     change: Change,
     say: Text,
     consent: Consent,
 }
 
-impl Wanted {
+impl PolicyChange {
     fn confirm(&self, session: &Session, label: &str) -> Result<(), Failure> {
         session.out.note(&text!("cli-planned", say = self.say));
         session.confirm(self.consent.yes, &text!("cli-ask", label))
@@ -267,7 +274,12 @@ fn find(network: &Status, text: &str) -> Result<(u64, String), Failure> {
     Ok((member.node_id, member.name.clone()))
 }
 
-async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted: Wanted) -> Result<Exit, Failure> {
+async fn change_policy(
+    cluster: &Cluster,
+    session: &Session,
+    label: &str,
+    wanted: PolicyChange,
+) -> Result<Exit, Failure> {
     wanted.confirm(session, label)?;
     let (facts, changed) = wanted.send(cluster).await?;
     session.out.report(&facts.view(session.out.lang, changed))?;

@@ -51,9 +51,9 @@ pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Fai
         Some(OutboxCommand::Result { requests }) => results::run(&requests, session).await,
         Some(OutboxCommand::Import(args)) => import::run(args, session).await,
         None => {
-            let Asked { answers, silent } = ask(session, args.node.as_deref()).await?;
+            let NodeResponses { answers, silent } = ask(session, args.node.as_deref()).await?;
             let outboxes: Vec<_> = answers.into_iter().map(|(_, outbox)| outbox).collect();
-            let shown = view::Shown { lang: session.out.lang, zone: &session.zone, entries: args.entries };
+            let shown = view::OutboxFormatter { lang: session.out.lang, zone: &session.zone, entries: args.entries };
             session.list(&shown.report(&outboxes, &silent))?;
             // The node that does not answer is the one most likely to hold work.
             Ok(if silent.is_empty() { Exit::Done } else { Exit::Partial })
@@ -62,7 +62,7 @@ pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Fai
 }
 
 /// The nodes' responses.
-pub(super) struct Asked {
+pub(super) struct NodeResponses {
     /// Sorted by node id, and never empty.
     pub(super) answers: Vec<(AdminNode, GetOutboxResponse)>,
     /// Each address without an answer, and why.
@@ -70,7 +70,7 @@ pub(super) struct Asked {
 }
 
 /// Asks all nodes concurrently. With `only`, returns as soon as that node has answered.
-pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, Failure> {
+pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<NodeResponses, Failure> {
     let (cluster, _) = session.admin()?;
     let mut asking: FuturesUnordered<_> =
         cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();
@@ -79,7 +79,7 @@ pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, 
         match (answer, only) {
             (Ok(outbox), None) => answers.push((node.clone(), outbox)),
             (Ok(outbox), Some(name)) if outbox.node_name == name || outbox.node_id.to_string() == name => {
-                return Ok(Asked { answers: vec![(node.clone(), outbox)], silent: Vec::new() });
+                return Ok(NodeResponses { answers: vec![(node.clone(), outbox)], silent: Vec::new() });
             }
             (Ok(_), Some(_)) => {}
             (Err(error), _) => errors.push((node.address().to_owned(), error)),
@@ -93,5 +93,5 @@ pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, 
     }
     answers.sort_by_key(|(_, outbox)| outbox.node_id);
     errors.sort_by(|one, other| one.0.cmp(&other.0));
-    Ok(Asked { answers, silent: errors.into_iter().map(|(address, error)| (address, chain(&error))).collect() })
+    Ok(NodeResponses { answers, silent: errors.into_iter().map(|(address, error)| (address, chain(&error))).collect() })
 }

@@ -86,7 +86,7 @@ pub(crate) struct RegisterArgs {
     #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
     #[command(flatten)]
-    who: Who,
+    who: DemographicsArguments,
     #[command(flatten)]
     write: Write,
 }
@@ -99,7 +99,7 @@ pub(crate) struct AmendArgs {
     #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
     #[command(flatten)]
-    who: Who,
+    who: DemographicsArguments,
     #[command(flatten)]
     write: Write,
 }
@@ -120,7 +120,7 @@ pub(crate) struct MergeArgs {
 
 /// Demographics, from a file or from flags.
 #[derive(Debug, Args)]
-pub(crate) struct Who {
+pub(crate) struct DemographicsArguments {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "social_name", "cpf", "phone", "email", "birth_date"],
         required_unless_present_any = ["name", "social_name", "cpf", "phone", "email", "birth_date"], help = "help-patient-who-from")]
     from: Option<PathBuf>,
@@ -155,7 +155,7 @@ struct WhoFile {
     birth_date: String,
 }
 
-impl Who {
+impl DemographicsArguments {
     fn read(self) -> Result<Demographics, Failure> {
         let document = match &self.document {
             Some(path) => input::file(path, input::DOCUMENT_BYTES_MAX)?,

@@ -46,14 +46,14 @@ enum PendingCommand {
     #[command(about = "help-pending-discard")]
     Discard {
         #[command(flatten)]
-        which: Which,
+        which: ItemArguments,
         #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
-struct Which {
+struct ItemArguments {
     #[arg(value_name = "ID", help = "help-pending-which-item")]
     item: String,
     #[arg(long, value_name = "N", help = "help-pending-which-seen-count")]
@@ -65,7 +65,7 @@ struct Which {
 #[derive(Debug, Args)]
 struct ApplyArgs {
     #[command(flatten)]
-    which: Which,
+    which: ItemArguments,
     #[arg(long, value_name = "TIME", help = "help-pending-apply-start")]
     start: Option<String>,
     #[arg(long, value_name = "TIME", help = "help-pending-apply-end")]
@@ -163,7 +163,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     session.written(Change { action: "pending.apply", object: id }, &header, written)
 }
 
-async fn discard(which: Which, yes: bool, session: &Session) -> Result<Exit, Failure> {
+async fn discard(which: ItemArguments, yes: bool, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
     let (id, seen_count) = which.find(&calls).await?;
     session.confirm_text(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
@@ -178,7 +178,7 @@ async fn discard(which: Which, yes: bool, session: &Session) -> Result<Exit, Fai
     session.written(Change { action: "pending.discard", object: id }, &header, written)
 }
 
-impl Which {
+impl ItemArguments {
     /// Returns the item's id, and the count that the caller has seen, which defaults to the item's current count.
     async fn find(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
         let id = item_id(calls, &self.item).await?;

@@ -210,7 +210,7 @@ fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
 #[cfg(test)]
 pub(crate) mod samples {
     //! Fixed certificates for golden files.
-    use super::nodes::Done;
+    use super::nodes::InstallResult;
     use super::*;
     use crate::golden::{MOMENT, zone};
     use plantao_client::pki::{RevocationReason, RevokedRecord};
@@ -239,8 +239,11 @@ pub(crate) mod samples {
 
     pub(crate) fn pushed(lang: Lang) -> Report {
         let done = [
-            Done { node: "centro".into(), outcome: Ok("7 / 2".into()) },
-            Done { node: "jardins".into(), outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())) },
+            InstallResult { node: "centro".into(), outcome: Ok("7 / 2".into()) },
+            InstallResult {
+                node: "jardins".into(),
+                outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())),
+            },
         ];
         let mut head = Map::new();
         head.insert("number".to_owned(), json!(7));

@@ -5,7 +5,7 @@ use super::status;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::session::{Named, Session};
+use crate::session::{ConfirmationSubject, Session};
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
@@ -191,7 +191,7 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::of_order)?;
         if !args.dry_run {
-            session.confirm_name(args.confirm.as_deref(), Named::Network, &seen.cluster_name, &label)?;
+            session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Network, &seen.cluster_name, &label)?;
         }
     }
     let (level, changed) = if args.dry_run || to <= seen.level {

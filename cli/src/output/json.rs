@@ -7,7 +7,7 @@ use crate::escape;
 use crate::exit::USAGE_EXIT;
 use crate::failure::Failure;
 use crate::names::Subject;
-use crate::told::Told;
+use crate::told::FailureMessage;
 use crate::when;
 use plantao_message::code;
 use plantao_proto::public::v1::{AsOf, Consistency};
@@ -56,7 +56,7 @@ pub(crate) fn lines(report: &Report) -> String {
 
 /// Renders a failure as one line, which is the last line that a failing command writes to standard error.
 pub(crate) fn failure(failure: &Failure) -> String {
-    let told = Told::of(failure, Lang::En, &Subject::default());
+    let told = FailureMessage::of(failure, Lang::En, &Subject::default());
     let mut document = json!({
         "schema_version": SCHEMA_VERSION,
         "message_type": "exit_error",

@@ -10,7 +10,7 @@ pub(crate) mod table;
 use crate::escape;
 use crate::failure::Failure;
 use crate::names::Subject;
-use crate::told::Told;
+use crate::told::FailureMessage;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_message::{Phrase, Text};
 use plantao_text::Lang;
@@ -185,7 +185,7 @@ impl Out {
 
 /// Formats a failure as `error PLT-1204: what`, then the cause and the advice, each on its own line.
 pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
-    let Told { what, why, now } = Told::of(failure, lang, subject);
+    let FailureMessage { what, why, now } = FailureMessage::of(failure, lang, subject);
     let [error, because, then] =
         [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.word(phrase));
     let mut text = format!("{error} PLT-{:04}: {what}", failure.code());

@@ -64,28 +64,28 @@ pub(crate) enum Intent {
 
 /// A response, with facts about the attempts that led to it.
 #[derive(Debug)]
-pub(crate) struct Answered<T> {
+pub(crate) struct RetriedResponse<T> {
     pub(crate) message: T,
     /// The number of attempts; 1 if the first attempt got the response.
     pub(crate) attempts: u32,
     /// Whether an earlier attempt may have been applied.
-    pub(crate) doubtful: bool,
+    pub(crate) may_be_applied: bool,
     /// Whether an earlier attempt may be waiting in a node's outbox.
-    pub(crate) may_wait: bool,
+    pub(crate) may_be_in_outbox: bool,
     /// The endpoint that responded, as `host:port`.
     pub(crate) endpoint: String,
 }
 
-impl<T> Answered<T> {
-    pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> Answered<U> {
-        let Self { message, attempts, doubtful, may_wait, endpoint } = self;
-        Answered { message: change(message), attempts, doubtful, may_wait, endpoint }
+impl<T> RetriedResponse<T> {
+    pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> RetriedResponse<U> {
+        let Self { message, attempts, may_be_applied, may_be_in_outbox, endpoint } = self;
+        RetriedResponse { message: change(message), attempts, may_be_applied, may_be_in_outbox, endpoint }
     }
 }
 
 /// Whether and where to retry after an error status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Verdict {
+enum RetryDecision {
     Invalid,
     Denied,
     NotFound,
@@ -94,15 +94,15 @@ enum Verdict {
     Again,
 }
 
-fn judge(code: Code, intent: Intent, not_done: bool) -> Verdict {
+fn classify(code: Code, intent: Intent, not_done: bool) -> RetryDecision {
     match (code, intent) {
-        (Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented, _) => Verdict::Invalid,
-        (Code::Unauthenticated | Code::PermissionDenied, _) => Verdict::Denied,
-        (Code::NotFound, Intent::Read) => Verdict::NotFound,
+        (Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented, _) => RetryDecision::Invalid,
+        (Code::Unauthenticated | Code::PermissionDenied, _) => RetryDecision::Denied,
+        (Code::NotFound, Intent::Read) => RetryDecision::NotFound,
         // This node lacks the root key or has damaged data, and another node may be able to respond.
-        (Code::FailedPrecondition | Code::DataLoss | Code::Internal, Intent::Read) => Verdict::Elsewhere,
-        (Code::FailedPrecondition, Intent::Write { .. }) if not_done => Verdict::Elsewhere,
-        _ => Verdict::Again,
+        (Code::FailedPrecondition | Code::DataLoss | Code::Internal, Intent::Read) => RetryDecision::Elsewhere,
+        (Code::FailedPrecondition, Intent::Write { .. }) if not_done => RetryDecision::Elsewhere,
+        _ => RetryDecision::Again,
     }
 }
 
@@ -140,15 +140,16 @@ pub(crate) async fn call<T, F, Fut>(
     intent: Intent,
     until: Instant,
     call: F,
-) -> Result<Answered<T>, Error>
+) -> Result<RetriedResponse<T>, Error>
 where
     F: Fn(Channel, Duration) -> Fut,
     Fut: Future<Output = Result<Response<T>, Status>>,
 {
-    let mut tries = Tries::new(cluster, intent, until);
+    let mut tries = RetryState::new(cluster, intent, until);
     loop {
         let (channel, timeout) = tries.begin();
-        let (at, is_open_elsewhere) = (tries.at, AtomicBool::new(false));
+        let at = tries.at;
+        let may_be_applied_elsewhere = AtomicBool::new(false);
         let attempt = |channel| {
             // Box the future at once: it has several kilobytes, and each enclosing future would copy it.
             let called = Box::pin(call(channel, timeout));
@@ -163,12 +164,15 @@ where
         let elsewhere = async {
             Watchdog::new(cluster).missed_check(cluster, at).await;
             for other in cluster.others(at) {
-                let was_open = is_open_elsewhere.swap(true, Ordering::Relaxed);
+                let was_in_doubt = may_be_applied_elsewhere.swap(true, Ordering::Relaxed);
                 match attempt(cluster.endpoint(other).channel(cluster.lane())).await {
                     Err(status)
-                        if matches!(judge(status.code(), intent, false), Verdict::Again | Verdict::Elsewhere) =>
+                        if matches!(
+                            classify(status.code(), intent, false),
+                            RetryDecision::Again | RetryDecision::Elsewhere
+                        ) =>
                     {
-                        is_open_elsewhere.store(was_open || !certainly_not_done(&status), Ordering::Relaxed);
+                        may_be_applied_elsewhere.store(was_in_doubt || !certainly_not_done(&status), Ordering::Relaxed);
                     }
                     ended => return Some((other, ended)),
                 }
@@ -184,7 +188,7 @@ where
                 ended
             }
         };
-        tries.doubtful |= is_open_elsewhere.into_inner();
+        tries.may_be_applied |= may_be_applied_elsewhere.into_inner();
         match ended {
             Ok(response) => return Ok(tries.answered(response.into_inner())),
             Err(status) => tokio::time::sleep(tries.failed(status)?).await,
@@ -193,7 +197,7 @@ where
 }
 
 /// The retry state of one call. It is not generic over the message, so it is compiled once and not for each rpc.
-struct Tries<'a> {
+struct RetryState<'a> {
     cluster: &'a Cluster,
     intent: Intent,
     until: Instant,
@@ -201,18 +205,28 @@ struct Tries<'a> {
     at: usize,
     attempts: u32,
     /// Whether an earlier attempt may have been applied.
-    doubtful: bool,
-    /// The number of attempts that ended with [`Verdict::Elsewhere`].
+    may_be_applied: bool,
+    /// The number of attempts that ended with [`RetryDecision::Elsewhere`].
     elsewhere: u32,
     /// A live node's reason why it cannot serve yet. It makes a better final error than a dead endpoint or a node without keys.
-    hindrance: Option<Box<Answer>>,
+    best_error: Option<Box<Answer>>,
     pause: Duration,
 }
 
-impl<'a> Tries<'a> {
+impl<'a> RetryState<'a> {
     fn new(cluster: &'a Cluster, intent: Intent, until: Instant) -> Self {
         let pause = cluster.policy().pause_min;
-        Self { cluster, intent, until, at: 0, attempts: 0, doubtful: false, elsewhere: 0, hindrance: None, pause }
+        Self {
+            cluster,
+            intent,
+            until,
+            at: 0,
+            attempts: 0,
+            may_be_applied: false,
+            elsewhere: 0,
+            best_error: None,
+            pause,
+        }
     }
 
     /// Starts the next try, and returns its channel and its timeout.
@@ -227,10 +241,16 @@ impl<'a> Tries<'a> {
         (self.cluster.endpoint(self.at).channel(self.cluster.lane()), timeout.max(Duration::from_millis(1)))
     }
 
-    fn answered<T>(&self, message: T) -> Answered<T> {
+    fn answered<T>(&self, message: T) -> RetriedResponse<T> {
         let endpoint = self.cluster.endpoint(self.at).address().to_owned();
-        let may_wait = self.doubtful && self.cluster.accepts_provisional();
-        Answered { message, attempts: self.attempts, doubtful: self.doubtful, may_wait, endpoint }
+        let may_be_in_outbox = self.may_be_applied && self.cluster.accepts_provisional();
+        RetriedResponse {
+            message,
+            attempts: self.attempts,
+            may_be_applied: self.may_be_applied,
+            may_be_in_outbox,
+            endpoint,
+        }
     }
 
     /// Returns the pause before the next try, or the error that ends the call.
@@ -239,31 +259,31 @@ impl<'a> Tries<'a> {
         let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
         let last = Box::new(Answer::from_status(&status, cluster.endpoint(at).address()));
         let not_done = certainly_not_done(&status);
-        let verdict = judge(status.code(), intent, not_done);
+        let verdict = classify(status.code(), intent, not_done);
         // A final status covers only this attempt. An earlier attempt may still have been applied.
-        let doubtful_before = self.doubtful && matches!(intent, Intent::Write { .. });
-        if doubtful_before && matches!(verdict, Verdict::Invalid | Verdict::Denied) {
+        let write_in_doubt = self.may_be_applied && matches!(intent, Intent::Write { .. });
+        if write_in_doubt && matches!(verdict, RetryDecision::Invalid | RetryDecision::Denied) {
             return Err(self.give_up(last));
         }
-        self.doubtful |= !not_done;
-        if verdict == Verdict::Again && last.code.is_some() {
-            self.hindrance = Some(last.clone());
+        self.may_be_applied |= !not_done;
+        if verdict == RetryDecision::Again && last.code.is_some() {
+            self.best_error = Some(last.clone());
         } else {
-            self.hindrance.take_if(|earlier| earlier.endpoint == last.endpoint);
+            self.best_error.take_if(|earlier| earlier.endpoint == last.endpoint);
         }
         match verdict {
-            Verdict::Invalid => return Err(Error::Invalid(last)),
-            Verdict::Denied => return Err(Error::Denied(last)),
-            Verdict::NotFound => return Err(Error::NotFound(last)),
+            RetryDecision::Invalid => return Err(Error::Invalid(last)),
+            RetryDecision::Denied => return Err(Error::Denied(last)),
+            RetryDecision::NotFound => return Err(Error::NotFound(last)),
             // Keep retrying, because the outcome of the earlier attempt can still be learnt.
-            Verdict::Elsewhere if doubtful_before => {}
-            Verdict::Elsewhere => {
+            RetryDecision::Elsewhere if write_in_doubt => {}
+            RetryDecision::Elsewhere => {
                 self.elsewhere += 1;
                 if self.elsewhere >= endpoints {
                     return Err(self.give_up(last));
                 }
             }
-            Verdict::Again => {}
+            RetryDecision::Again => {}
         }
         cluster.leave(at);
         let wait = jittered(self.pause);
@@ -281,8 +301,8 @@ impl<'a> Tries<'a> {
 
     fn give_up(&mut self, last: Box<Answer>) -> Error {
         match self.intent {
-            Intent::Write { request_id } if self.doubtful => Error::Unknown { request_id, last },
-            Intent::Write { .. } | Intent::Read => Error::Unavailable(self.hindrance.take().unwrap_or(last)),
+            Intent::Write { request_id } if self.may_be_applied => Error::Unknown { request_id, last },
+            Intent::Write { .. } | Intent::Read => Error::Unavailable(self.best_error.take().unwrap_or(last)),
         }
     }
 }

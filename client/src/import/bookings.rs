@@ -29,14 +29,14 @@ const NUMBER_BYTES_MAX: usize = 16;
 pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
 /// A booking with its document.
-pub(super) type Wanted = IdentifiedItem<Bytes>;
+pub(super) type BookingItem = IdentifiedItem<Bytes>;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
 pub(super) struct Agenda {
     /// Slots that this import has assigned, and that the cluster's last responses do not show.
     pub(super) occupancy: Occupancy,
-    pub(super) waiting: Vec<Wanted>,
+    pub(super) waiting: Vec<BookingItem>,
     pub(super) blocks: Vec<Block>,
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
@@ -83,7 +83,7 @@ impl Agenda {
     }
 }
 
-impl Wanted {
+impl BookingItem {
     pub(super) fn booking(&self) -> v1::Booking {
         self.query.booking.clone().unwrap_or_default()
     }
@@ -272,7 +272,7 @@ impl Run<'_> {
     }
 
     /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
-    async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut Wanted) -> Result<(), Trouble> {
+    async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut BookingItem) -> Result<(), Trouble> {
         let Some(old) = one.displaced.take() else { return Ok(()) };
         let booking = cancellation(self.network, &old).await?;
         let cancelled = v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, booking) };
@@ -285,7 +285,7 @@ impl Run<'_> {
     }
 
     /// Writes the bookings whose slots are free, and queues the others.
-    pub(super) async fn place_free(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Result<(), Halt> {
+    pub(super) async fn place_free(&mut self, agenda: &mut Agenda, wanted: Vec<BookingItem>) -> Result<(), Halt> {
         agenda.occupancy.refresh(self.network);
         let mut free = Vec::new();
         for one in wanted {
@@ -312,9 +312,9 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub(super) async fn write_bookings(&mut self, wanted: Vec<Wanted>, overlap: Overlap) {
+    pub(super) async fn write_bookings(&mut self, wanted: Vec<BookingItem>, overlap: Overlap) {
         let network = self.network;
-        let write = |one: Wanted| {
+        let write = |one: BookingItem| {
             async move {
                 let outcome = put(network, &one.finding, one.query.booking.clone(), one.item, overlap).await;
                 (one.place, network.ignore_concurrent_duplicate(outcome, &one.query).await)

@@ -141,7 +141,7 @@ impl Carried {
 
 /// Lines that are sent to the cluster together.
 #[derive(Default)]
-struct Gathered {
+struct LineBatch {
     origins: v1::NoteOriginsRequest,
     blocks: Vec<Block>,
 }
@@ -201,7 +201,7 @@ impl Run<'_> {
                 }
             })
         });
-        let (mut gathered, mut place) = (Gathered::default(), Place { part, line: 0 });
+        let (mut gathered, mut place) = (LineBatch::default(), Place { part, line: 0 });
         let mut removed = Removed::default();
         while let Some((line, carried)) = lines.recv().await {
             place.line = line;
@@ -228,7 +228,7 @@ impl Run<'_> {
         Box::pin(self.blocks(gathered.blocks)).await
     }
 
-    async fn send_origins(&mut self, place: Place, gathered: &mut Gathered) {
+    async fn send_origins(&mut self, place: Place, gathered: &mut LineBatch) {
         let request = std::mem::take(&mut gathered.origins);
         if request != v1::NoteOriginsRequest::default() {
             self.network.note_origins(request).await.unwrap_or_else(|trouble| self.ledger.remark(place, trouble));
@@ -242,7 +242,7 @@ impl Run<'_> {
             .ok_or(Fault::UnknownReference { field: "unit" })
     }
 
-    async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut Gathered) -> Result<(), Trouble> {
+    async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut LineBatch) -> Result<(), Trouble> {
         let network = self.network;
         match carried {
             Carried::Network { .. } | Carried::Withdrawn { .. } | Carried::Undone { .. } => {}

@@ -1,7 +1,7 @@
 //! Moves bookings that only wait for each other's slots. Each group is cancelled and rewritten in one atomic batch, so an import
 //! that dies midway leaves none of them cancelled.
 
-use super::bookings::{self, Wanted};
+use super::bookings::{self, BookingItem};
 use super::ledger::{Change, Kind, Trouble};
 use super::run::Run;
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use std::collections::{HashMap, HashSet};
 
 impl Run<'_> {
     /// Returns the bookings that were not moved, because their group is too large for one batch or the cluster refused it.
-    pub(super) async fn exchange(&mut self, circles: Vec<Wanted>) -> Vec<Wanted> {
+    pub(super) async fn exchange(&mut self, circles: Vec<BookingItem>) -> Vec<BookingItem> {
         let mut left = Vec::new();
         for group in groups(circles) {
             let writes = writes_of(&group);
@@ -32,7 +32,7 @@ impl Run<'_> {
 }
 
 /// Splits the bookings into groups, so that no booking holds a slot that another group wants.
-fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
+fn groups(circles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
     let mut neighbours: HashMap<Bytes, Vec<Bytes>> = HashMap::new();
     for (one, holder) in
         circles.iter().flat_map(|one| one.finding.holders.iter().map(move |holder| (&one.finding.id, &holder.id)))
@@ -41,7 +41,7 @@ fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
         neighbours.entry(holder.clone()).or_default().push(one.clone());
     }
     let order: Vec<Bytes> = circles.iter().map(|one| one.finding.id.clone()).collect();
-    let mut rest: HashMap<Bytes, Wanted> = circles.into_iter().map(|one| (one.finding.id.clone(), one)).collect();
+    let mut rest: HashMap<Bytes, BookingItem> = circles.into_iter().map(|one| (one.finding.id.clone(), one)).collect();
     let group_from = |first: Bytes| {
         let (mut group, mut next) = (Vec::new(), vec![first]);
         while let Some(id) = next.pop() {
@@ -54,10 +54,10 @@ fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
 }
 
 /// Returns a group's writes: first the cancellations of the blocking bookings, then all bookings as the source has them.
-fn writes_of(group: &[Wanted]) -> Vec<v1::BatchWrite> {
+fn writes_of(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
-    let put = |one: &Wanted, seen_version, booking, document| {
+    let put = |one: &BookingItem, seen_version, booking, document| {
         let (appointment_id, booking) = (one.finding.id.clone(), Some(booking));
         let request = v1::PutAppointmentRequest {
             appointment_id,

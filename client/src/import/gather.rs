@@ -20,10 +20,10 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// `None` means that the write must be retried alone, because the node's refusal may be due to another write.
 type Answer = Option<Result<Written, Error>>;
-type Waiting = (Write, oneshot::Sender<Answer>);
+type QueuedWrite = (Write, oneshot::Sender<Answer>);
 
 /// The handle of the task that sends the batches. The task ends when the handle is dropped.
-pub(super) struct Gatherer(mpsc::Sender<Waiting>);
+pub(super) struct Gatherer(mpsc::Sender<QueuedWrite>);
 
 impl Gatherer {
     pub(super) fn start(cluster: Cluster) -> Self {
@@ -54,7 +54,7 @@ async fn follow_voters(cluster: Cluster, is_held: watch::Sender<bool>) {
     }
 }
 
-async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<Waiting>, is_held: &watch::Receiver<bool>) {
+async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_held: &watch::Receiver<bool>) {
     let (mut waiting, mut calls, mut pace) = (VecDeque::new(), FuturesUnordered::new(), Pace::new());
     loop {
         let mut arrived = Vec::new();
@@ -96,7 +96,7 @@ fn fitting(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize, usiz
 }
 
 /// Sends a batch. Returns `None` if the cluster stored none of its writes.
-async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Option<Answered>, Error> {
+async fn send(cluster: &Cluster, batch: Vec<QueuedWrite>, bytes: usize) -> Result<Option<Answered>, Error> {
     let (writes, replies): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|(write, reply)| (BatchWrite { write: Some(write) }, reply)).unzip();
     let began = Instant::now();

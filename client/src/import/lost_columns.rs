@@ -3,7 +3,7 @@
 //! its new rows wrong, which no stored item shows. So the source's memory records which of these columns the agenda had.
 
 use super::ITEMS_AT_ONCE;
-use super::bookings::{self, Agenda, Wanted};
+use super::bookings::{self, Agenda, BookingItem};
 use super::intake::values::BOOKING_LENGTH;
 use super::intake::{Column, Export, Meaning, Place};
 use super::ledger::{Kind, Trouble};
@@ -51,7 +51,7 @@ pub(super) fn check_patient(
     guarded(network, export, place).map_or(Ok(()), |columns| refuse(&lost_titles(columns, [ours, stored])))
 }
 
-async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> Result<(), Trouble> {
+async fn check_booking(network: &Network, columns: &[Column], one: &BookingItem) -> Result<(), Trouble> {
     let stored = bookings::stored(network, &one.finding.id).await?;
     let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(Meaning::Title)].contains(&it.meaning));
     let ours = one.booking();
@@ -83,13 +83,13 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
 }
 
 /// Whether the row has no id and matches no stored booking. The id column may be missing, or merely empty.
-fn looks_new(one: &Wanted) -> bool {
+fn looks_new(one: &BookingItem) -> bool {
     !one.has_own_id && !one.finding.exists
 }
 
 impl Run<'_> {
     /// Returns the columns that the source's memory tracks: each title, its trait, and whether this row has a value.
-    fn watched(&self, agenda: &Agenda, one: &Wanted) -> Option<[(&'static str, u32, bool); 3]> {
+    fn watched(&self, agenda: &Agenda, one: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
         let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
         let blanks = agenda.blanks.get(&one.place)?;
         let has_status = !blanks.status || table.columns.iter().any(|it| it.meaning == Some(Meaning::Cancellation));
@@ -98,14 +98,14 @@ impl Run<'_> {
     }
 
     /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
-    fn forgotten(&self, agenda: &Agenda, one: &Wanted) -> Vec<String> {
+    fn forgotten(&self, agenda: &Agenda, one: &BookingItem) -> Vec<String> {
         let watched = guarded(self.network, &self.export, one.place).and_then(|_| self.watched(agenda, one));
         let lost = watched.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.memory.had_trait(*it));
         lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
     /// Whether a row without an id repeats a booking that the source has imported under an id.
-    async fn has_lost_id(&self, one: &Wanted) -> bool {
+    async fn has_lost_id(&self, one: &BookingItem) -> bool {
         if !looks_new(one) || guarded(self.network, &self.export, one.place).is_none() {
             return false;
         }
@@ -124,7 +124,11 @@ impl Run<'_> {
     }
 
     /// Counts the bookings that would lose a value as refused, and returns the others.
-    pub(super) async fn without_lost_columns(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Vec<Wanted> {
+    pub(super) async fn without_lost_columns(
+        &mut self,
+        agenda: &mut Agenda,
+        wanted: Vec<BookingItem>,
+    ) -> Vec<BookingItem> {
         for one in &wanted {
             if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
                 agenda.without_ids.insert(one.place.part);
@@ -139,7 +143,7 @@ impl Run<'_> {
             self.ledger.count(Kind::Booking, one.place, Err(Trouble::LostColumns(ID.to_owned())));
         }
         let (network, export) = (self.network, &*self.export);
-        let check = |one: Wanted| {
+        let check = |one: BookingItem| {
             async move {
                 let is_updated = one.finding.version != 0 && !one.finding.is_same && !one.finding.is_changed_by_staff;
                 let checked = match guarded(network, export, one.place).filter(|_| is_updated) {

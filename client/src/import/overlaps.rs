@@ -6,7 +6,7 @@
 //!         ─► the rest: an encaixe if only this source's bookings are in the way and the caller allows it; otherwise refused
 //! ```
 
-use super::bookings::{Agenda, LENGTH_MS_MAX, Overlap, Wanted};
+use super::bookings::{Agenda, BookingItem, LENGTH_MS_MAX, Overlap};
 use super::intake::Fault;
 use super::ledger::{Kind, Trouble};
 use super::network::{Network, shown};
@@ -57,7 +57,7 @@ impl Occupancy {
         self.vacated.contains(id)
     }
 
-    pub(super) fn take(&mut self, one: &Wanted) {
+    pub(super) fn take(&mut self, one: &BookingItem) {
         let (booking, slot) = (one.booking(), one.slot());
         if one.needs_slot() {
             for id in [&slot.practitioner_id, &slot.room_id, &booking.patient_id] {
@@ -70,18 +70,18 @@ impl Occupancy {
         }
     }
 
-    pub(super) fn is_free(&self, one: &Wanted) -> bool {
+    pub(super) fn is_free(&self, one: &BookingItem) -> bool {
         !one.needs_slot() || (self.holders(one).next().is_none() && !self.collides(one))
     }
 
     /// Whether this import has assigned a part of the slot.
-    fn collides(&self, one: &Wanted) -> bool {
+    fn collides(&self, one: &BookingItem) -> bool {
         let slot = one.slot();
         [&slot.practitioner_id, &slot.room_id, &one.booking().patient_id].iter().any(|id| self.is_held(id, &slot))
     }
 
     /// Returns the stored bookings that block the slot.
-    fn holders<'a>(&'a self, one: &'a Wanted) -> impl Iterator<Item = &'a v1::Holder> {
+    fn holders<'a>(&'a self, one: &'a BookingItem) -> impl Iterator<Item = &'a v1::Holder> {
         one.finding.holders.iter().filter(|holder| !self.vacated.contains(&holder.id))
     }
 
@@ -129,7 +129,7 @@ impl Run<'_> {
     }
 
     /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
-    async fn ask_again(&mut self, agenda: &mut Agenda) -> Result<Vec<Wanted>, Halt> {
+    async fn ask_again(&mut self, agenda: &mut Agenda) -> Result<Vec<BookingItem>, Halt> {
         let waiting = std::mem::take(&mut agenda.waiting);
         let findings = self.network.compare(waiting.iter().map(|one| one.query.clone()).collect()).await?;
         let mut still = Vec::new();
@@ -141,14 +141,14 @@ impl Run<'_> {
                     Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id))),
                 );
             } else {
-                still.push(Wanted { finding, ..one });
+                still.push(BookingItem { finding, ..one });
             }
         }
         Ok(still)
     }
 
     /// Why a booking cannot be written, not even as an *encaixe*.
-    fn obstacle(&self, occupancy: &Occupancy, one: &Wanted) -> Option<Trouble> {
+    fn obstacle(&self, occupancy: &Occupancy, one: &BookingItem) -> Option<Trouble> {
         let about = |fault, holder: &v1::Holder| Trouble::About(fault, shown(&holder.id));
         let is_ours = |holder: &v1::Holder| {
             let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.claims.has(id));
@@ -171,7 +171,7 @@ impl Run<'_> {
 }
 
 /// Separates the moves that are blocked only by other such moves, and assigns them their slots.
-fn split_circles(occupancy: &mut Occupancy, waiting: Vec<Wanted>) -> (Vec<Wanted>, Vec<Wanted>) {
+fn split_circles(occupancy: &mut Occupancy, waiting: Vec<BookingItem>) -> (Vec<BookingItem>, Vec<BookingItem>) {
     let mut targets = Occupancy::default();
     let mut moving = HashSet::new();
     for one in waiting.iter().filter(|one| one.finding.exists && one.finding.slot != Some(one.slot())) {
@@ -181,10 +181,10 @@ fn split_circles(occupancy: &mut Occupancy, waiting: Vec<Wanted>) -> (Vec<Wanted
         }
     }
     loop {
-        let is_stuck = |one: &&Wanted| {
+        let is_stuck = |one: &&BookingItem| {
             moving.contains(&one.finding.id) && occupancy.holders(one).any(|holder| !moving.contains(&holder.id))
         };
-        let stuck: Vec<&Wanted> = waiting.iter().filter(is_stuck).collect();
+        let stuck: Vec<&BookingItem> = waiting.iter().filter(is_stuck).collect();
         if stuck.is_empty() {
             break;
         }

@@ -1,13 +1,13 @@
 //! Corrections of a booking that change neither its slot nor its state: the service, the document, and whether the patient has confirmed.
 
-use super::commands::seen;
+use super::commands::load_at_version;
 use super::rows::{self, AppointmentRow, Correction};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::id::AppointmentId;
 use crate::identifiers::{self, Tokens};
 use crate::level::{LEVEL_5, LEVEL_7};
 use crate::outcome::{Field, Rejection};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{AppointmentState, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -59,32 +59,33 @@ impl Rule for AmendAppointment {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.amendment {
-            Amendment::Service(text) => hold(text.0.len() <= SERVICE_BYTES_MAX, Field::Content),
+            Amendment::Service(text) => require(text.0.len() <= SERVICE_BYTES_MAX, Field::Content),
             Amendment::Confirmed(_) => Ok(()),
-            Amendment::Document(text, _) => contents(&[text]),
+            Amendment::Document(text, _) => check_contents(&[text]),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let before = seen(case.view, self.appointment, self.seen_version)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let before = load_at_version(context.view, self.appointment, self.seen_version)?;
         let version = before.version.saturating_add(1);
-        let mut after = AppointmentRow { version, changed_at: case.at, changed_by: case.actor.id, ..before.clone() };
+        let mut after =
+            AppointmentRow { version, changed_at: context.at, changed_by: context.actor.id, ..before.clone() };
         match &self.amendment {
             Amendment::Service(text) => after.service = Some(Correction { version, text: text.clone() }),
             Amendment::Document(text, _) => after.document = Some(Correction { version, text: text.clone() }),
             Amendment::Confirmed(is_confirmed) if *is_confirmed == before.confirmed_at.is_some() => {
-                return Ok(Done::unchanged(before.version));
+                return Ok(Effects::unchanged(before.version));
             }
             Amendment::Confirmed(_) if before.state != AppointmentState::Booked => {
                 return Err(Rejection::NotAStep { from: before.state, to: AppointmentState::Booked }.into());
             }
-            Amendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(case.at),
+            Amendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(context.at),
         }
-        let mut changes = rows::write(case, self.appointment, Some(&before), &after)?;
+        let mut changes = rows::write(context, self.appointment, Some(&before), &after)?;
         if let Amendment::Document(_, tokens) = &self.amendment {
-            crate::patients::check_active(case.view, after.patient)?;
+            crate::patients::check_active(context.view, after.patient)?;
             identifiers::add(&mut changes, after.patient, self.appointment.as_bytes(), tokens)?;
         }
-        Ok(Done::changed(version, changes))
+        Ok(Effects::changed(version, changes))
     }
 }

@@ -2,13 +2,13 @@
 //! booking costs two extra reads and no scan. An *encaixe* (deliberate overbooking) ignores blocks.
 
 use super::vacancy::first_overlap;
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::directory;
 use crate::id::{AppointmentId, RoomId, UnitId};
 use crate::level::{LEVEL_4, LEVEL_5};
 use crate::outcome::{Field, Rejection, Resource};
 use crate::row::{key, prefix, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};
 use crate::time_of_day::time_of_day;
@@ -110,8 +110,8 @@ impl Rule for BlockTime {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.block.reason.0.len() <= REASON_BYTES_MAX, Field::Reason)?;
-        crate::bounds::times(&[self.block.during.start, self.block.during.end])?;
+        require(self.block.reason.0.len() <= REASON_BYTES_MAX, Field::Reason)?;
+        crate::bounds::check_times(&[self.block.during.start, self.block.during.end])?;
         if self.remove || self.block.during.start < self.block.during.end {
             Ok(())
         } else {
@@ -119,21 +119,21 @@ impl Rule for BlockTime {
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key =
-            self.unit(case.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
-        let mut all: Vec<Block> = read(case.view, &key)?.unwrap_or_default();
-        let today = time_of_day(case.view, case.at)?;
+            self.unit(context.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
+        let mut all: Vec<Block> = read(context.view, &key)?.unwrap_or_default();
+        let today = time_of_day(context.view, context.at)?;
         all.retain(|block| block.id != self.block.id && !block.is_outdated(today));
         if !self.remove {
             if self.keep_bookings != Some(true)
-                && let Some(booking) = first_overlap(case.view, self.resource, self.block.during, None)?
+                && let Some(booking) = first_overlap(context.view, self.resource, self.block.during, None)?
             {
                 return Err(Rejection::SlotTaken { resource: self.resource, holder: booking.appointment }.into());
             }
-            hold(all.len() < BLOCKS_MAX, Field::Content)?;
+            require(all.len() < BLOCKS_MAX, Field::Content)?;
             all.push(self.block.clone());
         }
-        Ok(Done::row(key, &all))
+        Ok(Effects::row(key, &all))
     }
 }

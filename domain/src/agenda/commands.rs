@@ -3,14 +3,14 @@
 use super::rows::{self, AppointmentRow, Occupancy};
 use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, check_vacancy};
-use crate::bounds::{contents, ids};
+use crate::bounds::{check_contents, check_ids};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
 use crate::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::patients;
 use crate::planted::{Bug, planted};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{AppointmentState, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -40,43 +40,43 @@ impl Rule for Book<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.appointment.is_nil()])?;
-        contents(&[self.content])?;
+        check_ids(&[self.appointment.is_nil()])?;
+        check_contents(&[self.content])?;
         slot::check(self.slot, self.overlap)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, patient) = (*self.appointment, *self.patient);
-        if let Some(row) = rows::appointment(case.view, id)? {
+        if let Some(row) = rows::appointment(context.view, id)? {
             let same = row.patient == patient
                 && row.slot == *self.slot
                 && row.encaixe.is_some() == self.overlap.reason().is_some()
                 && Occupancy::of(row.state) == Occupancy::Held;
-            let exists = Rejection::Exists { what: What::Appointment };
-            return if same { Ok(Done::unchanged(row.version)) } else { Err(exists.into()) };
+            let exists = Rejection::Exists { what: ObjectKind::Appointment };
+            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        check_places(case.view, self.slot)?;
-        patients::check_active(case.view, patient)?;
-        check_vacancy(case.view, self.slot, patient, self.overlap, None)?;
+        check_places(context.view, self.slot)?;
+        patients::check_active(context.view, patient)?;
+        check_vacancy(context.view, self.slot, patient, self.overlap, None)?;
         let row = AppointmentRow {
             patient,
             slot: *self.slot,
             encaixe: self.overlap.reason().cloned(),
             state: AppointmentState::Booked,
             version: 1,
-            booked_at: case.at,
-            booked_by: case.actor.id,
-            changed_at: case.at,
-            changed_by: case.actor.id,
+            booked_at: context.at,
+            booked_by: context.actor.id,
+            changed_at: context.at,
+            changed_by: context.actor.id,
             content: self.content.clone(),
             state_reason: None,
             service: None,
             confirmed_at: None,
             document: None,
         };
-        let mut changes = rows::write(case, id, None, &row)?;
+        let mut changes = rows::write(context, id, None, &row)?;
         identifiers::add(&mut changes, patient, id.as_bytes(), self.tokens)?;
-        Ok(Done::changed(row.version, changes))
+        Ok(Effects::changed(row.version, changes))
     }
 }
 
@@ -93,7 +93,7 @@ impl Rule for MoveAppointment<'_> {
         let row = rows::appointment(view, *self.appointment)?;
         Ok(Right {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
-            also: Some(self.slot.unit),
+            second_unit: Some(self.slot.unit),
             patient: row.map(|row| row.patient),
             ..right(encaixe_or(self.overlap, Action::Move), *self.appointment)
         })
@@ -103,30 +103,33 @@ impl Rule for MoveAppointment<'_> {
         slot::check(self.slot, self.overlap)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.appointment;
-        let before = seen(case.view, id, *self.seen_version)?;
+        let before = load_at_version(context.view, id, *self.seen_version)?;
         if !matches!(before.state, AppointmentState::Booked | AppointmentState::Arrived) {
             return Err(Rejection::NotAStep { from: before.state, to: AppointmentState::Booked }.into());
         }
         if before.slot == *self.slot && before.encaixe.is_some() == self.overlap.reason().is_some() {
-            return Ok(Done::unchanged(before.version));
+            return Ok(Effects::unchanged(before.version));
         }
-        check_places(case.view, self.slot)?;
-        check_vacancy(case.view, self.slot, before.patient, self.overlap, Some(id))?;
-        let has_left =
-            level(case.view)? >= LEVEL_8 && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
+        check_places(context.view, self.slot)?;
+        check_vacancy(context.view, self.slot, before.patient, self.overlap, Some(id))?;
+        // A move to another visit undoes the check-in.
+        let is_other_visit = level(context.view)? >= LEVEL_8
+            && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
+        // The patient confirmed a time, so a move to another time drops the confirmation.
+        let keeps_time = before.slot.interval.start == self.slot.interval.start;
         let after = AppointmentRow {
             slot: *self.slot,
-            state: if has_left { AppointmentState::Booked } else { before.state },
+            state: if is_other_visit { AppointmentState::Booked } else { before.state },
             encaixe: self.overlap.reason().cloned(),
-            confirmed_at: before.confirmed_at.filter(|_| before.slot.interval.start == self.slot.interval.start),
+            confirmed_at: if keeps_time { before.confirmed_at } else { None },
             version: before.version.saturating_add(1),
-            changed_at: case.at,
-            changed_by: case.actor.id,
+            changed_at: context.at,
+            changed_by: context.actor.id,
             ..before.clone()
         };
-        Ok(Done::changed(after.version, rows::write(case, id, Some(&before), &after)?))
+        Ok(Effects::changed(after.version, rows::write(context, id, Some(&before), &after)?))
     }
 }
 
@@ -148,19 +151,19 @@ impl Rule for ChangeAppointmentState<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[self.reason])
+        check_contents(&[self.reason])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, state) = (*self.appointment, *self.state);
-        let before = seen(case.view, id, *self.seen_version)?;
+        let before = load_at_version(context.view, id, *self.seen_version)?;
         if before.state == state {
-            return Ok(Done::unchanged(before.version));
+            return Ok(Effects::unchanged(before.version));
         }
         let takes_slot_again = match (before.state, state) {
-            (AppointmentState::NoShow, AppointmentState::Booked) => level(case.view)? >= LEVEL_4,
-            (AppointmentState::Cancelled, AppointmentState::Booked) if level(case.view)? >= LEVEL_7 => {
-                patients::check_active(case.view, before.patient)?;
+            (AppointmentState::NoShow, AppointmentState::Booked) => level(context.view)? >= LEVEL_4,
+            (AppointmentState::Cancelled, AppointmentState::Booked) if level(context.view)? >= LEVEL_7 => {
+                patients::check_active(context.view, before.patient)?;
                 true
             }
             _ => false,
@@ -168,9 +171,9 @@ impl Rule for ChangeAppointmentState<'_> {
         // A cancelled encaixe loses its reason, which justified an overlap only with the bookings of that time.
         let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
         if takes_slot_again {
-            check_places(case.view, &before.slot)?;
-            check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(encaixe.clone()), Some(id))?;
-        } else if !is_step(before.state, state) {
+            check_places(context.view, &before.slot)?;
+            check_vacancy(context.view, &before.slot, before.patient, &Overlap::with(encaixe.clone()), Some(id))?;
+        } else if !is_allowed_transition(before.state, state) {
             return Err(Rejection::NotAStep { from: before.state, to: state }.into());
         }
         let after = AppointmentRow {
@@ -178,16 +181,16 @@ impl Rule for ChangeAppointmentState<'_> {
             encaixe,
             state_reason: (!self.reason.0.is_empty()).then(|| self.reason.clone()),
             version: before.version.saturating_add(1),
-            changed_at: case.at,
-            changed_by: case.actor.id,
+            changed_at: context.at,
+            changed_by: context.actor.id,
             ..before.clone()
         };
-        Ok(Done::changed(after.version, rows::write(case, id, Some(&before), &after)?))
+        Ok(Effects::changed(after.version, rows::write(context, id, Some(&before), &after)?))
     }
 }
 
 /// Whether one state may follow another.
-pub const fn is_step(from: AppointmentState, to: AppointmentState) -> bool {
+pub const fn is_allowed_transition(from: AppointmentState, to: AppointmentState) -> bool {
     use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
     matches!((from, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow))
 }
@@ -204,8 +207,12 @@ fn encaixe_or(overlap: &Overlap, action: Action) -> Action {
 }
 
 /// Loads the booking, and rejects the command if the version differs from the one that the caller saw.
-pub(super) fn seen(view: &dyn View, id: AppointmentId, seen_version: u32) -> Result<AppointmentRow, Stop> {
-    let row = rows::appointment(view, id)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
+pub(super) fn load_at_version(
+    view: &dyn View,
+    id: AppointmentId,
+    seen_version: u32,
+) -> Result<AppointmentRow, RuleError> {
+    let row = rows::appointment(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
     if row.version == seen_version || planted(Bug::StaleBooking) {
         Ok(row)
     } else {

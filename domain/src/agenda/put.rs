@@ -5,13 +5,13 @@ use super::amend::SERVICE_BYTES_MAX;
 use super::rows::{self, AppointmentRow, Correction, Occupancy};
 use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, check_vacancy};
-use crate::bounds::{contents, hold, ids};
+use crate::bounds::{check_contents, check_ids, require};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
 use crate::level::{LEVEL_5, LEVEL_7};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::patients;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{AppointmentState, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -68,7 +68,7 @@ impl Rule for PutAppointment {
         };
         Ok(Right {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
-            also: Some(self.slot.unit),
+            second_unit: Some(self.slot.unit),
             patient: Some(row.map_or(self.patient, |row| row.patient)),
             ..Right::new(Module::Agenda, action, Object::Appointment(self.appointment))
         })
@@ -80,23 +80,23 @@ impl Rule for PutAppointment {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.appointment.is_nil()])?;
-        contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
-        hold(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
+        check_ids(&[self.appointment.is_nil()])?;
+        check_contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
+        require(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
         slot::check(&self.slot, &self.overlap)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        hold(case.import.is_some(), Field::Kind)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(context.import.is_some(), Field::Kind)?;
         let id = self.appointment;
-        let before = rows::appointment(case.view, id)?;
-        let after = self.row(case, before.as_ref());
+        let before = rows::appointment(context.view, id)?;
+        let after = self.row(context, before.as_ref());
         match &before {
-            None if self.seen_version != 0 => return Err(Rejection::Unknown { what: What::Appointment }.into()),
+            None if self.seen_version != 0 => return Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
             None => {}
-            Some(row) if self.changes_nothing(row, &after) => return Ok(Done::unchanged(row.version)),
+            Some(row) if self.changes_nothing(row, &after) => return Ok(Effects::unchanged(row.version)),
             Some(row) if self.seen_version == 0 || row.patient != self.patient => {
-                return Err(Rejection::Exists { what: What::Appointment }.into());
+                return Err(Rejection::Exists { what: ObjectKind::Appointment }.into());
             }
             Some(row) if row.version != self.seen_version => {
                 return Err(Rejection::StaleVersion { current: row.version }.into());
@@ -105,15 +105,15 @@ impl Rule for PutAppointment {
         }
         let takes_slot = takes_slot(before.as_ref(), &self.slot, self.state);
         if takes_slot || before.as_ref().is_none_or(|row| row.slot != self.slot) {
-            check_places(case.view, &self.slot)?;
+            check_places(context.view, &self.slot)?;
         }
-        patients::check_active(case.view, self.patient)?;
+        patients::check_active(context.view, self.patient)?;
         if takes_slot {
-            check_vacancy(case.view, &self.slot, self.patient, &Overlap::with(after.encaixe.clone()), Some(id))?;
+            check_vacancy(context.view, &self.slot, self.patient, &Overlap::with(after.encaixe.clone()), Some(id))?;
         }
-        let mut changes = rows::write(case, id, before.as_ref(), &after)?;
+        let mut changes = rows::write(context, id, before.as_ref(), &after)?;
         identifiers::add(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
-        Ok(Done::changed(after.version, changes))
+        Ok(Effects::changed(after.version, changes))
     }
 }
 
@@ -130,7 +130,7 @@ impl PutAppointment {
         keeps_texts && shape(before) == shape(after)
     }
 
-    fn row(&self, case: &Case<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
+    fn row(&self, context: &RuleContext<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
         let version = before.map_or(0, |row| row.version).saturating_add(1);
         let [service, document] =
             [&self.service, &self.document].map(|text| text.clone().map(|text| Correction { version, text }));
@@ -141,15 +141,15 @@ impl PutAppointment {
             encaixe: self.kept_encaixe(before).or(self.overlap.reason()).cloned(),
             state: self.state,
             version,
-            booked_at: before.map_or(case.at, |row| row.booked_at),
-            booked_by: before.map_or(case.actor.id, |row| row.booked_by),
-            changed_at: case.at,
-            changed_by: case.actor.id,
+            booked_at: before.map_or(context.at, |row| row.booked_at),
+            booked_by: before.map_or(context.actor.id, |row| row.booked_by),
+            changed_at: context.at,
+            changed_by: context.actor.id,
             content: before.map_or(&self.content, |row| &row.content).clone(),
             document: document.or_else(|| before.and_then(|row| row.document.clone())),
             state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
             service: service.or_else(|| before.and_then(|row| row.service.clone())),
-            confirmed_at: self.is_confirmed.then(|| promised_at.and_then(|row| row.confirmed_at).unwrap_or(case.at)),
+            confirmed_at: self.is_confirmed.then(|| promised_at.and_then(|row| row.confirmed_at).unwrap_or(context.at)),
         }
     }
 }

@@ -8,19 +8,19 @@
 //! A booking's original document is never rewritten, so the bytes that a client stored stay intact. Corrections are stored beside
 //! it. Each version holds those corrections and the patient's confirmation, and a restore brings both back.
 
-use super::commands::seen;
+use super::commands::load_at_version;
 use super::rights::scope;
 use super::rows::{self, AppointmentRow, AppointmentVersionRow, Occupancy, RestoreRow};
 use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, holders};
-use crate::bounds::{contents, hold, ids, times};
+use crate::bounds::{check_contents, check_ids, check_times, require};
 use crate::directory;
 use crate::id::{AppointmentId, RestoreId, UnitId};
 use crate::level::LEVEL_3;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::patients;
 use crate::row::put;
-use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -33,19 +33,19 @@ pub const RESTORE_BOOKINGS_MAX: usize = 512;
 
 /// One booking to restore.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Returned {
+pub struct BookingToRestore {
     #[n(0)]
     pub appointment: AppointmentId,
     /// The version that the caller saw.
     #[n(1)]
     pub seen_version: u32,
     #[n(2)]
-    pub to: Earlier,
+    pub to: RestoreTarget,
 }
 
 /// The earlier state to which a booking is restored.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum Earlier {
+pub enum RestoreTarget {
     /// A version that is stored as a row.
     #[n(0)]
     Version(#[n(0)] u32),
@@ -80,11 +80,11 @@ pub(crate) struct ReturnAppointments<'a> {
     pub(crate) unit: &'a UnitId,
     pub(crate) reason: &'a Sealed,
     pub(crate) at: &'a ClusterTime,
-    pub(crate) items: &'a [Returned],
+    pub(crate) items: &'a [BookingToRestore],
 }
 
 /// A booking whose current slot has been freed, with the version that it will be restored to.
-struct Leaving {
+struct FreedBooking {
     id: AppointmentId,
     before: AppointmentRow,
     then: AppointmentVersionRow,
@@ -102,29 +102,29 @@ impl Rule for ReturnAppointments<'_> {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let distinct: BTreeSet<_> = self.items.iter().map(|item| item.appointment).collect();
-        ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
-        hold((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
-        times(&[*self.at])?;
-        contents(&[self.reason])?;
+        check_ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
+        require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
+        check_times(&[*self.at])?;
+        check_contents(&[self.reason])?;
         if self.reason.0.is_empty() {
             return Err(Rejection::ReasonMissing);
         }
         self.items.iter().try_for_each(|item| match &item.to {
-            Earlier::Given(given) => slot::check(&given.slot, &Overlap::with(given.encaixe.clone())),
-            Earlier::Version(_) | Earlier::Cancelled => Ok(()),
+            RestoreTarget::Given(given) => slot::check(&given.slot, &Overlap::with(given.encaixe.clone())),
+            RestoreTarget::Version(_) | RestoreTarget::Cancelled => Ok(()),
         })
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let restore = self.check_restore(case)?;
-        let mut after = Overlay::new(case.view);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let restore = self.check_restore(context)?;
+        let mut after = Overlay::new(context.view);
         let mut leaving = Vec::new();
         for item in self.items {
             let id = item.appointment;
-            let before = seen(case.view, id, item.seen_version)?;
-            let then = earlier(case.view, id, &before, &item.to)?;
-            let reach = scope(case.actor.role, Action::Restore);
-            if [before.slot.unit, then.slot.unit].iter().any(|unit| !reach.covers(&case.actor, Some(*unit))) {
+            let before = load_at_version(context.view, id, item.seen_version)?;
+            let then = earlier(context.view, id, &before, &item.to)?;
+            let reach = scope(context.actor.role, Action::Restore);
+            if [before.slot.unit, then.slot.unit].iter().any(|unit| !reach.covers(&context.actor, Some(*unit))) {
                 return Err(Rejection::Denied.into());
             }
             let is_as_it_was = (before.slot, before.state, &before.encaixe, &before.state_reason)
@@ -133,14 +133,14 @@ impl Rule for ReturnAppointments<'_> {
                     == (&then.service, &then.document, then.confirmed_at);
             if !is_as_it_was {
                 after.write(rows::free(&after, id, &before)?);
-                leaving.push(Leaving { id, before, then });
+                leaving.push(FreedBooking { id, before, then });
             }
         }
         if leaving.is_empty() {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut about = Vec::new();
-        for Leaving { id, before, then } in leaving {
+        for FreedBooking { id, before, then } in leaving {
             let row = AppointmentRow {
                 slot: then.slot,
                 encaixe: then.encaixe.clone(),
@@ -150,50 +150,53 @@ impl Rule for ReturnAppointments<'_> {
                 document: then.document.clone(),
                 confirmed_at: then.confirmed_at,
                 version: before.version.saturating_add(1),
-                changed_at: case.at,
-                changed_by: case.actor.id,
+                changed_at: context.at,
+                changed_by: context.actor.id,
                 ..before.clone()
             };
             if Occupancy::of(row.state) == Occupancy::Held {
                 check_places(&after, &row.slot)?;
-                patients::check_active(case.view, row.patient)?;
+                patients::check_active(context.view, row.patient)?;
                 if let Some((resource, holder)) = holders(&after, id, row.patient, &then)?.first().copied() {
                     return Err(Rejection::SlotTaken { resource, holder }.into());
                 }
             }
             after.write(rows::take(&after, id, &row)?);
             let mut versions = Changes::new();
-            rows::keep(case.view, &mut versions, id, &before)?;
+            rows::keep(context.view, &mut versions, id, &before)?;
             let version =
-                AppointmentVersionRow { at: case.at, by: case.actor.id, restore: Some(*self.restore), ..then };
+                AppointmentVersionRow { at: context.at, by: context.actor.id, restore: Some(*self.restore), ..then };
             put(&mut versions, rows::appointment_version_key(id, row.version), &version);
             after.write(versions);
             // When a booking moves between units, the screens of both units must be notified.
             for unit in BTreeSet::from([before.slot.unit, row.slot.unit]) {
-                let (object, patient) = (Object::Appointment(id), Some(row.patient));
-                about.push(About { object, patient, unit: Some(unit), version: Some(row.version) });
+                let object = Object::Appointment(id);
+                let patient = Some(row.patient);
+                about.push(AffectedObject { object, patient, unit: Some(unit), version: Some(row.version) });
             }
         }
         let mut changes = after.into_changes();
         if let Some(restore) = restore {
             put(&mut changes, rows::restore_key(*self.restore), &restore);
         }
-        Ok(Done { about, ..Done::changed(0, changes) })
+        Ok(Effects { about, ..Effects::changed(0, changes) })
     }
 }
 
 impl ReturnAppointments<'_> {
     /// Returns the row to store for a new restore, or `None` if this command continues one. Only the actor who began a restore
     /// can continue it.
-    fn check_restore(&self, case: &Case<'_>) -> Result<Option<RestoreRow>, Stop> {
-        let (by, to, unit) = (case.actor.id, *self.at, *self.unit);
-        match rows::restore(case.view, *self.restore)? {
+    fn check_restore(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
+        let by = context.actor.id;
+        let to = *self.at;
+        let unit = *self.unit;
+        match rows::restore(context.view, *self.restore)? {
             Some(row) if row.by == by && row.to == to => Ok(None),
             Some(_) => Err(Rejection::Invalid { field: Field::Id }.into()),
-            None if directory::rows::unit(case.view, unit)?.is_none() => {
-                Err(Rejection::Unknown { what: What::Unit }.into())
+            None if directory::rows::unit(context.view, unit)?.is_none() => {
+                Err(Rejection::Unknown { what: ObjectKind::Unit }.into())
             }
-            None => Ok(Some(RestoreRow { at: case.at, by, to, unit, reason: self.reason.clone() })),
+            None => Ok(Some(RestoreRow { at: context.at, by, to, unit, reason: self.reason.clone() })),
         }
     }
 }
@@ -203,20 +206,20 @@ fn earlier(
     view: &dyn View,
     id: AppointmentId,
     now: &AppointmentRow,
-    to: &Earlier,
-) -> Result<AppointmentVersionRow, Stop> {
+    to: &RestoreTarget,
+) -> Result<AppointmentVersionRow, RuleError> {
     let (row, from_version) = match to {
-        Earlier::Version(version) => {
+        RestoreTarget::Version(version) => {
             let row = rows::appointment_version(view, id, *version)?;
-            (row.ok_or(Rejection::Unknown { what: What::Appointment })?, Some(*version))
+            (row.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?, Some(*version))
         }
-        Earlier::Given(given) => {
+        RestoreTarget::Given(given) => {
             let ArchivedBookingVersion { version, slot, state, encaixe, reason } = (**given).clone();
             let unamended = AppointmentRow { service: None, document: None, confirmed_at: None, ..now.clone() };
             let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::of(&row), Some(version))
         }
-        Earlier::Cancelled => {
+        RestoreTarget::Cancelled => {
             let row = AppointmentRow { state: AppointmentState::Cancelled, state_reason: None, ..now.clone() };
             (AppointmentVersionRow::of(&row), None)
         }

@@ -16,7 +16,7 @@ use crate::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId, UnitI
 use crate::outcome::Resource;
 use crate::planted::{Bug, planted};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, each_of_patients, key, mark, prefix, prefix_of, put, read};
-use crate::rule::Case;
+use crate::rule::RuleContext;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -416,7 +416,7 @@ fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
 }
 
 /// Returns the long-booking counters that include this booking.
-fn counted(row: &AppointmentRow) -> BTreeSet<(AgendaOwner, LengthClass)> {
+fn long_booking_counters(row: &AppointmentRow) -> BTreeSet<(AgendaOwner, LengthClass)> {
     let class = LengthClass::of(row.slot.interval);
     let counts = class.is_long() && Occupancy::of(row.state) == Occupancy::Held;
     agendas(row).into_iter().filter(|_| counts).map(|of| (of, class)).collect()
@@ -429,7 +429,8 @@ fn count_long(
     before: Option<&AppointmentRow>,
     after: Option<&AppointmentRow>,
 ) -> Result<(), ViewFault> {
-    let (old, new) = (before.map(counted).unwrap_or_default(), after.map(counted).unwrap_or_default());
+    let (old, new) =
+        (before.map(long_booking_counters).unwrap_or_default(), after.map(long_booking_counters).unwrap_or_default());
     for &(of, class) in old.symmetric_difference(&new) {
         let held = long_bookings(view, of, class)?;
         let held = if new.contains(&(of, class)) { held.saturating_add(1) } else { held.saturating_sub(1) };
@@ -443,7 +444,7 @@ fn count_long(
 
 /// Returns the changes that write a booking: its row, its index rows and its version.
 pub(super) fn write(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
@@ -458,10 +459,10 @@ pub(super) fn write(
         for key in index_keys(id, after) {
             mark(&mut changes, key);
         }
-        count_long(case.view, &mut changes, before, Some(after))?;
+        count_long(context.view, &mut changes, before, Some(after))?;
     }
     put(&mut changes, appointment_key(id), after);
-    versions::add(case, &mut changes, id, before, after)?;
+    versions::add(context, &mut changes, id, before, after)?;
     Ok(changes)
 }
 

@@ -1,6 +1,6 @@
 //! Where and when a booking takes place, and whether it may overlap others.
 
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::outcome::Rejection;
 use crate::terms::Sealed;
@@ -65,7 +65,7 @@ pub(super) fn check(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection> {
     } else {
         match overlap.reason() {
             Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
-            Some(reason) => contents(&[reason]),
+            Some(reason) => check_contents(&[reason]),
             None => Ok(()),
         }
     }

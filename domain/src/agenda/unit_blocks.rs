@@ -7,7 +7,7 @@ use crate::id::{RoomId, UnitId};
 use crate::level::{LEVEL_5, level};
 use crate::outcome::{Rejection, Resource};
 use crate::row::{PAGE_ROWS_MAX, put, read};
-use crate::rule::{Case, Right, Rule, Ruling};
+use crate::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, View, ViewFault};
 
@@ -23,25 +23,25 @@ impl Rule for OpenRoom<'_> {
         self.0.check_limits()
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut done = self.0.decide(case)?;
-        if done.changed && level(case.view)? >= LEVEL_5 {
-            join_unit_blocks(case, *self.0.unit, *self.0.room, &mut done.changes)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut effects = self.0.decide(context)?;
+        if effects.changed && level(context.view)? >= LEVEL_5 {
+            join_unit_blocks(context, *self.0.unit, *self.0.room, &mut effects.changes)?;
         }
-        Ok(done)
+        Ok(effects)
     }
 }
 
 /// Copies to `room`, which is not in use yet, the current and future blocks that all other rooms share.
 pub(crate) fn join_unit_blocks(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     unit: UnitId,
     room: RoomId,
     changes: &mut Changes,
 ) -> Result<(), ViewFault> {
-    let shared = in_every_room(case.view, unit, Interval { start: case.at, end: ClusterTime::MAX })?;
+    let shared = in_every_room(context.view, unit, Interval { start: context.at, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
-        let mut own: Vec<Block> = read(case.view, &room_blocks_key(room))?.unwrap_or_default();
+        let mut own: Vec<Block> = read(context.view, &room_blocks_key(room))?.unwrap_or_default();
         own.retain(|block| shared.iter().all(|other| other.id != block.id));
         let all: Vec<Block> = shared.into_iter().chain(own).take(BLOCKS_MAX).collect();
         put(changes, room_blocks_key(room), &all);

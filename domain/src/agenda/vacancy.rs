@@ -8,7 +8,7 @@ use crate::level::{LEVEL_8, level};
 use crate::outcome::{Rejection, Resource};
 use crate::patients;
 use crate::planted::{Bug, planted};
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{View, ViewFault};
 
@@ -49,7 +49,7 @@ pub fn is_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
 }
 
 /// Rejects an unknown or retired unit, professional or room, and a room of another unit.
-pub(super) fn check_places(view: &dyn View, slot: &Slot) -> Result<(), Stop> {
+pub(super) fn check_places(view: &dyn View, slot: &Slot) -> Result<(), RuleError> {
     for (place, entry) in places(view, slot)? {
         let entry = entry.ok_or(Rejection::Unknown { what: place.what() })?;
         if matches!(place, EntryId::Room(_)) && entry.unit != slot.unit {
@@ -82,7 +82,7 @@ pub(super) fn check_vacancy(
     patient: PatientId,
     overlap: &Overlap,
     except: Option<AppointmentId>,
-) -> Result<(), Stop> {
+) -> Result<(), RuleError> {
     match obstacle(view, slot, Some(patient), overlap, except)? {
         Some(Obstacle { resource, holder, .. }) => Err(Rejection::SlotTaken { resource, holder }.into()),
         None => Ok(()),
@@ -134,7 +134,9 @@ pub fn free_starts(
     except: Option<AppointmentId>,
 ) -> Result<Vec<ClusterTime>, ViewFault> {
     let multiple_from = |ms: i64, step: i64| (ms + step - 1).div_euclid(step) * step;
-    let (length_ms, mut start_ms, mut free) = (slot.interval.length_ms(), hours.start.millis(), Vec::new());
+    let length_ms = slot.interval.length_ms();
+    let mut start_ms = hours.start.millis();
+    let mut free = Vec::new();
     while start_ms + length_ms <= hours.end.millis() {
         let [start, end] = [start_ms, start_ms + length_ms].map(ClusterTime::saturating_from_millis);
         let tried = Slot { interval: Interval { start, end }, ..*slot };

@@ -1,6 +1,6 @@
 //! Decides the parts of a batch in order, each by the same steps as a command that comes alone.
 
-use super::{Admission, admit, entry, repeat, rule, store};
+use super::{Admission, admit, answer_retry, audit_entry, decide_and_audit, store_outcome};
 use crate::audit::Trail;
 use crate::command::{Batch, Command, Envelope, Grouping, Part};
 use crate::level;
@@ -20,16 +20,17 @@ pub(super) fn decide(
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
     if let Err(rejection) = level::admits(view, batch)?.and_then(|()| batch.check_limits()) {
-        trail.add(changes, entry(&batch.right(view)?, envelope, at, Err(&rejection)));
+        trail.add(changes, audit_entry(&batch.right(view)?, envelope, at, Err(&rejection)));
         return Ok(Outcome::Rejected(rejection));
     }
-    let mut run = Run { rows: Overlay::new(view), trail: trail.clone(), at, outer: envelope, answers: Vec::new() };
+    let mut run =
+        BatchState { rows: Overlay::new(view), trail: trail.clone(), at, outer: envelope, answers: Vec::new() };
     for part in &batch.parts {
-        let Decided { answer, is_last } = run.decide(part)?;
+        let PartResult { answer, is_last } = run.decide(part)?;
         if let (PartOutcome::Rejected(rejection), Grouping::AllOrNothing) = (&answer, batch.grouping) {
             // The audit trail gets only this rejection, because the rest of the batch is discarded.
             if let Some(refused) = run.envelope_of(part) {
-                trail.add(changes, entry(&refused.command.right(&run.rows)?, &refused, at, Err(rejection)));
+                trail.add(changes, audit_entry(&refused.command.right(&run.rows)?, &refused, at, Err(rejection)));
             }
             let mut answers = vec![BROKEN; run.answers.len()];
             answers.push(answer);
@@ -48,7 +49,7 @@ pub(super) fn decide(
 }
 
 /// The state of a batch while its parts are decided.
-struct Run<'a> {
+struct BatchState<'a> {
     rows: Overlay<'a, dyn View + 'a>,
     trail: Trail,
     at: ClusterTime,
@@ -56,40 +57,41 @@ struct Run<'a> {
     answers: Vec<PartOutcome>,
 }
 
-struct Decided {
+struct PartResult {
     answer: PartOutcome,
     /// The request was rejected before its rule and will be retried, so the batch stops here: no later part may overtake it.
     is_last: bool,
 }
 
-impl Run<'_> {
-    fn decide(&mut self, part: &Part) -> Result<Decided, ViewFault> {
+impl BatchState<'_> {
+    fn decide(&mut self, part: &Part) -> Result<PartResult, ViewFault> {
         let envelope = match (part, self.envelope_of(part)) {
             (Part::Refused(rejection), _) => {
-                return Ok(Decided { answer: PartOutcome::Rejected(rejection.clone()), is_last: false });
+                return Ok(PartResult { answer: PartOutcome::Rejected(rejection.clone()), is_last: false });
             }
             (Part::Write { builds_on: Some(base), .. }, _) if !self.has_changed(*base) => None,
             (_, envelope) => envelope,
         };
-        let Some(envelope) = envelope else { return Ok(Decided { answer: BROKEN, is_last: false }) };
+        let Some(envelope) = envelope else { return Ok(PartResult { answer: BROKEN, is_last: false }) };
         let is_request = matches!(part, Part::Request { .. });
-        let (mut changes, mut is_last) = (Changes::new(), false);
+        let mut changes = Changes::new();
+        let mut is_last = false;
         let outcome = match if is_request { admit(&self.rows, self.at, &envelope)? } else { Admission::New } {
             Admission::New => {
-                let outcome = rule(&self.rows, self.at, &envelope, &mut self.trail, &mut changes)?;
+                let outcome = decide_and_audit(&self.rows, self.at, &envelope, &mut self.trail, &mut changes)?;
                 if is_request {
-                    store(&mut changes, &envelope, &outcome);
+                    store_outcome(&mut changes, &envelope, &outcome);
                 }
                 outcome
             }
             Admission::Repeated(stored) => {
-                let repeated = repeat(&envelope, stored);
+                let repeated = answer_retry(&envelope, stored);
                 changes = repeated.changes;
                 repeated.outcome
             }
             Admission::Refused(rejection) => {
                 let right = envelope.command.right(&self.rows)?;
-                self.trail.add(&mut changes, entry(&right, &envelope, self.at, Err(&rejection)));
+                self.trail.add(&mut changes, audit_entry(&right, &envelope, self.at, Err(&rejection)));
                 is_last = true;
                 Outcome::Rejected(rejection)
             }
@@ -103,7 +105,7 @@ impl Run<'_> {
                 PartOutcome::Rejected(Rejection::Invalid { field: Field::Id })
             }
         };
-        Ok(Decided { answer, is_last })
+        Ok(PartResult { answer, is_last })
     }
 
     fn has_changed(&self, part: u16) -> bool {

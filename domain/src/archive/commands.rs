@@ -1,13 +1,13 @@
 //! Commands that record backup copies and restore drills.
 
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
-use crate::bounds::{hold, ids, times};
+use crate::bounds::{check_ids, check_times, require};
 use crate::id::CopyId;
 use crate::level::{LEVEL_3, LEVEL_5, LEVEL_8, level};
 use crate::members::layout::is_removed;
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -40,37 +40,38 @@ impl Rule for NoteCopy {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.copy.is_nil()])?;
+        check_ids(&[self.copy.is_nil()])?;
         self.content.as_ref().map_or(Ok(()), check_content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let copies = rows::archive_copies(case.view)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let copies = rows::archive_copies(context.view)?;
         let known = copies.iter().find(|(id, _)| *id == self.copy).map(|(_, row)| row);
-        let (key, mut changes) = (rows::archive_copy_key(self.copy), Changes::new());
+        let key = rows::archive_copy_key(self.copy);
+        let mut changes = Changes::new();
         match (&self.content, known) {
-            (None, None) => return Ok(Done::unchanged(0)),
+            (None, None) => return Ok(Effects::unchanged(0)),
             (None, Some(row)) => {
                 delete(&mut changes, key);
-                if level(case.view)? >= LEVEL_5 {
+                if level(context.view)? >= LEVEL_5 {
                     put(&mut changes, rows::forgotten_copy_key(self.copy), row);
                 }
             }
             (Some(_), None) if copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
-            (Some(content), _) => put(&mut changes, key, &CopyRow::new(content.clone(), case.at)),
+            (Some(content), _) => put(&mut changes, key, &CopyRow::new(content.clone(), context.at)),
         }
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
 pub(super) fn check_content(content: &CopyContent) -> Result<(), Rejection> {
-    times(&[content.period.start, content.period.end])?;
-    hold(!content.place.is_empty(), Field::Content)?;
+    check_times(&[content.period.start, content.period.end])?;
+    require(!content.place.is_empty(), Field::Content)?;
     check_path(&content.place)
 }
 
 pub(super) fn check_path(path: &str) -> Result<(), Rejection> {
-    hold(path.len() <= PLACE_BYTES_MAX && !path.contains(char::is_control), Field::Content)
+    require(path.len() <= PLACE_BYTES_MAX && !path.contains(char::is_control), Field::Content)
 }
 
 /// Starts a drill on the proposing node, unless a drill is running. The outcome's version is the drill's number.
@@ -93,18 +94,18 @@ impl Rule for BeginDrill {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let last = rows::drills(case.view, 1)?.pop();
-        if let Some(last) = last.as_ref().filter(|last| last.verdict(case.at).is_none())
-            && !is_removed(case.view, last.node)?
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let last = rows::drills(context.view, 1)?.pop();
+        if let Some(last) = last.as_ref().filter(|last| last.verdict(context.at).is_none())
+            && !is_removed(context.view, last.node)?
         {
             return Err(Rejection::DrillUnderWay.into());
         }
         let number = last.map_or(1, |last| last.number.saturating_add(1));
-        let row = DrillRow { number, scenario: self.scenario, node: case.via, started_at: case.at, end: None };
+        let row = DrillRow { number, scenario: self.scenario, node: context.via, started_at: context.at, end: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::drill_key(number), &row);
-        Ok(Done::changed(number, changes))
+        Ok(Effects::changed(number, changes))
     }
 }
 
@@ -141,18 +142,22 @@ impl Rule for EndDrill {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let DrillResult { finding, measures, message, .. } = &self.result;
-        hold(finding.len() <= FINDING_BYTES_MAX && measures.len() <= MEASURES_MAX, Field::Content)?;
-        hold(message.as_ref().is_none_or(|message| message.len() <= MESSAGE_BYTES_MAX), Field::Content)
+        require(finding.len() <= FINDING_BYTES_MAX && measures.len() <= MEASURES_MAX, Field::Content)?;
+        require(message.as_ref().is_none_or(|message| message.len() <= MESSAGE_BYTES_MAX), Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::drill(case.view, self.number)?.filter(|row| row.node == case.via);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::drill(context.view, self.number)?.filter(|row| row.node == context.via);
         let row = row.ok_or(Rejection::Invalid { field: Field::Node })?;
         if row.end.is_some() {
-            return Ok(Done::unchanged(self.number));
+            return Ok(Effects::unchanged(self.number));
         }
         let mut changes = Changes::new();
-        put(&mut changes, rows::drill_key(self.number), &DrillRow { end: Some((case.at, self.result.clone())), ..row });
-        Ok(Done::changed(self.number, changes))
+        put(
+            &mut changes,
+            rows::drill_key(self.number),
+            &DrillRow { end: Some((context.at, self.result.clone())), ..row },
+        );
+        Ok(Effects::changed(self.number, changes))
     }
 }

@@ -4,12 +4,12 @@
 //! The images' rows stay, so a chart still shows that they existed, and a copy that turns up later can bring them back.
 
 use super::rows::given_up_key;
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::ChunkId;
 use crate::level::{LEVEL_6, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::mark;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -43,10 +43,10 @@ impl Rule for GiveUpChunks {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=GIVEN_UP_MAX).contains(&self.0.len()), Field::Chunks)
+        require((1..=GIVEN_UP_MAX).contains(&self.0.len()), Field::Chunks)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        Ok(Done::changed(0, give_up(case.view, &self.0)?))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects::changed(0, give_up(context.view, &self.0)?))
     }
 }

@@ -5,7 +5,7 @@ use super::rows::{awaits_images, image_wait_key};
 use crate::level::{LEVEL_5, level};
 use crate::outcome::Rejection;
 use crate::row::mark;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -46,10 +46,10 @@ impl Rule for EndImageWait {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if !awaits_images(case.view)? {
-            return Ok(Done::unchanged(0));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if !awaits_images(context.view)? {
+            return Ok(Effects::unchanged(0));
         }
-        Ok(Done::changed(0, without_image_wait()))
+        Ok(Effects::changed(0, without_image_wait()))
     }
 }

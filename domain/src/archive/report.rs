@@ -2,13 +2,13 @@
 
 use super::commands::{check_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyChecks, CopyContent, CopyMedium, CopyRow};
-use crate::bounds::{hold, ids};
+use crate::bounds::{check_ids, require};
 use crate::id::CopyId;
 use crate::level::{LEVEL_5, LEVEL_6, LEVEL_8, level};
 use crate::members::rows::cluster;
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -59,7 +59,7 @@ pub struct Check {
     pub oldest_read_age_ms: u64,
     /// Set if the check included a trial restore from the copy.
     #[n(1)]
-    pub trial: Option<Trial>,
+    pub trial: Option<TrialRestoreKey>,
     /// The check found damaged files and replaced them.
     #[n(2)]
     pub has_repaired: bool,
@@ -68,7 +68,7 @@ pub struct Check {
 /// The key that decrypted a copy in a trial restore.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-pub enum Trial {
+pub enum TrialRestoreKey {
     /// A node's root key. Such a trial does not prove that the printed recovery key works.
     #[n(0)]
     RootKey,
@@ -100,24 +100,24 @@ impl Rule for ReportCopy {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.copy.is_nil()])?;
+        check_ids(&[self.copy.is_nil()])?;
         let CopyEvent::Attached(content, medium) = &self.event else { return Ok(()) };
         check_content(content)?;
         let fits = |name: &String| (1..=COPY_NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
-        hold(medium.name.as_ref().is_none_or(fits), Field::Content)?;
+        require(medium.name.as_ref().is_none_or(fits), Field::Content)?;
         [&medium.mount_point, &medium.volume, &medium.folder].into_iter().try_for_each(|path| check_path(path))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let copies = rows::archive_copies(case.view)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let copies = rows::archive_copies(context.view)?;
         let before = copies.iter().find(|(id, _)| *id == self.copy).map(|(_, row)| row);
-        let is_here = before.is_some_and(|row| row.plugged_into == Some(case.via));
+        let is_here = before.is_some_and(|row| row.plugged_into == Some(context.via));
         let row = match (&self.event, before.cloned()) {
             (CopyEvent::Attached(..), None) if copies.len() >= COPIES_MAX => {
                 return Err(Rejection::TooManyCopies.into());
             }
             (CopyEvent::Attached(content, medium), _) => {
-                let incarnation = cluster(case.view)?.map_or(0, |row| row.incarnation());
+                let incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
                 let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
                 // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
                 if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
@@ -139,40 +139,40 @@ impl Rule for ReportCopy {
                     checks: before.and_then(|row| if is_continued(row) { row.checks } else { row.checks.map(untried) }),
                     medium: Some(CopyMedium { name, ..medium.clone() }),
                     confirmed_in: Some(incarnation),
-                    connected_since: stayed.and_then(|row| row.connected_since).or(Some(case.at)),
-                    plugged_into: self.is_unattended.then_some(case.via).or(stayed.and_then(|row| row.plugged_into)),
-                    ..CopyRow::new(content.clone(), case.at)
+                    connected_since: stayed.and_then(|row| row.connected_since).or(Some(context.at)),
+                    plugged_into: self.is_unattended.then_some(context.via).or(stayed.and_then(|row| row.plugged_into)),
+                    ..CopyRow::new(content.clone(), context.at)
                 }
             }
             (CopyEvent::Failed(code), Some(row)) => CopyRow { failure: Some(*code), ..row },
             (CopyEvent::Checked(check), Some(row)) => {
-                let has_key = check.trial == Some(Trial::RecoveryKey);
+                let has_key = check.trial == Some(TrialRestoreKey::RecoveryKey);
                 if has_key && self.is_unattended {
                     return Err(Rejection::Denied.into());
                 }
-                let read_ms = case.at.millis().saturating_sub_unsigned(check.oldest_read_age_ms);
+                let read_ms = context.at.millis().saturating_sub_unsigned(check.oldest_read_age_ms);
                 let before = row.checks.unwrap_or_default();
                 let checks = CopyChecks {
                     read_since: ClusterTime::saturating_from_millis(read_ms).max(before.read_since),
-                    tried_at: check.trial.map(|_| case.at).or(before.tried_at),
-                    tried_with_key_at: has_key.then_some(case.at).or(before.tried_with_key_at),
+                    tried_at: check.trial.map(|_| context.at).or(before.tried_at),
+                    tried_with_key_at: has_key.then_some(context.at).or(before.tried_with_key_at),
                     repairs: before.repairs.saturating_add(check.has_repaired.into()),
                 };
                 CopyRow { checks: Some(checks), ..row }
             }
             (CopyEvent::Returned, Some(row)) => {
-                CopyRow { connected_since: row.connected_since.or(Some(case.at)), ..row }
+                CopyRow { connected_since: row.connected_since.or(Some(context.at)), ..row }
             }
             (CopyEvent::PluggedIn, Some(row)) if !is_here => {
-                CopyRow { plugged_into: Some(case.via), connected_since: Some(case.at), ..row }
+                CopyRow { plugged_into: Some(context.via), connected_since: Some(context.at), ..row }
             }
             (CopyEvent::Unplugged, Some(row)) if is_here => {
                 CopyRow { plugged_into: None, connected_since: None, ..row }
             }
-            _ => return Ok(Done::unchanged(0)),
+            _ => return Ok(Effects::unchanged(0)),
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::archive_copy_key(self.copy), &row);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }

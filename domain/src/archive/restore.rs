@@ -41,7 +41,7 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
     let version = rows::layout(view)?.version.saturating_add(1);
     put(&mut changes, rows::layout_key(), &LayoutRow { version, ..LayoutRow::default() });
     let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
-    for key in tokens.chain([rows::standing_key(node), handover_key(), lead_policy_key()]) {
+    for key in tokens.chain([rows::desired_role_key(node), handover_key(), lead_policy_key()]) {
         delete(&mut changes, key);
     }
     Ok(changes)

@@ -1,6 +1,6 @@
 //! The audit trail's hash chain: appending an entry, and verifying that no entry is missing or changed.
 
-use super::rows::{self, AuditPlace, TrailHead};
+use super::rows::{self, AuditPosition, TrailHead};
 use super::run::{HashedRun, RUN_ENTRIES_MAX};
 use crate::level::{LEVEL_6, level};
 use crate::planted::{Bug, planted};
@@ -25,7 +25,7 @@ pub fn chain_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFau
     if head.index <= index {
         return Ok(Some(head.digest));
     }
-    let next = AuditPlace { index: index + 1, ordinal: 0 };
+    let next = AuditPosition { index: index + 1, ordinal: 0 };
     let before = rows::audit_newest(view, Some(next), 1)?.pop().map(|(_, entry)| entry_digest(&entry));
     let after = rows::audit(view, rows::AuditFrom::Index(next.index), u64::MAX, 1)?.pop();
     Ok(before.filter(|digest| after.is_some_and(|(_, entry)| entry.previous == *digest)))
@@ -87,7 +87,7 @@ impl Trail {
     pub(crate) fn add(&mut self, changes: &mut Changes, mut entry: AuditEntry) {
         // The count fits, because one command reports a limited number of reads.
         let ordinal = u16::try_from(self.entries.len()).unwrap_or(u16::MAX);
-        let place = AuditPlace { index: self.index, ordinal };
+        let place = AuditPosition { index: self.index, ordinal };
         entry.sequence = self.head.sequence.saturating_add(1);
         entry.index = self.index;
         entry.previous = self.head.digest;
@@ -117,7 +117,11 @@ impl Trail {
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
         let runs = self.entries.chunks(run_length).zip(self.digests.chunks(run_length));
         for (ordinal, (entries, digests)) in (0..=u16::MAX).step_by(run_length).zip(runs) {
-            put(changes, rows::audit_key(AuditPlace { index: self.index, ordinal }), &HashedRun { entries, digests });
+            put(
+                changes,
+                rows::audit_key(AuditPosition { index: self.index, ordinal }),
+                &HashedRun { entries, digests },
+            );
         }
         put(changes, rows::trail_head_key(), &self.head);
         Ok(self.entries)

@@ -1,12 +1,12 @@
 //! The command with which a node adds the reads that it served to the audit trail.
 
 use super::rows;
-use crate::bounds::{hold, ids, times};
+use crate::bounds::{check_ids, check_times, require};
 use crate::id::{JournalId, NodeId, PatientId};
 use crate::members;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Module, Object};
@@ -99,20 +99,20 @@ impl Rule for NoteReads<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.journal.is_nil()])?;
-        hold(self.reads.len() <= READS_MAX, Field::Reads)?;
-        self.reads.iter().try_for_each(|read| times(&[read.at]))
+        check_ids(&[self.journal.is_nil()])?;
+        require(self.reads.len() <= READS_MAX, Field::Reads)?;
+        self.reads.iter().try_for_each(|read| check_times(&[read.at]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (node, journal) = (*self.node, *self.journal);
-        if node != case.via {
+        if node != context.via {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
-        if members::rows::node(case.view, node)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Node }.into());
+        if members::rows::node(context.view, node)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
         }
-        let before = rows::journal_last(case.view, node, journal)?;
+        let before = rows::journal_last(context.view, node, journal)?;
         let mut last = before;
         let mut entries = Vec::new();
         for read in self.reads {
@@ -129,6 +129,6 @@ impl Rule for NoteReads<'_> {
         if last != before {
             put(&mut changes, rows::journal_key(node, journal), &last);
         }
-        Ok(Done { changed: last != before, reads: Some(entries), changes, ..Done::default() })
+        Ok(Effects { changed: last != before, reads: Some(entries), changes, ..Effects::default() })
     }
 }

@@ -6,7 +6,7 @@
 //! marks of each opened day or week ─┴► merged by place ─► entries, of which a page reads only its own
 //! ```
 
-use super::rows::{AuditPlace, audit_by_day_key, audit_by_patient_key, place_of, run_with};
+use super::rows::{AuditPosition, audit_by_day_key, audit_by_patient_key, place_of, run_with};
 use crate::agenda::Slot;
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::id::PatientId;
@@ -19,7 +19,7 @@ use std::ops::ControlFlow;
 
 /// The longest period that one opened agenda covers: a week, plus an hour for daylight saving time.
 pub const OPENED_MS_MAX: i64 = (7 * 24 + 1) * 3_600_000;
-const END: AuditPlace = AuditPlace { index: u64::MAX, ordinal: u16::MAX };
+const END: AuditPosition = AuditPosition { index: u64::MAX, ordinal: u16::MAX };
 /// Index rows read at a time from each range.
 const MARKS_AT_ONCE: usize = 64;
 
@@ -30,7 +30,7 @@ const MARKS_AT_ONCE: usize = 64;
 pub fn trail_of(
     view: &dyn View,
     registrations: &[PatientId],
-    first: AuditPlace,
+    first: AuditPosition,
     visit: &mut dyn FnMut(AuditEntry) -> ControlFlow<()>,
 ) -> Result<(), ViewFault> {
     let slots = slots_of(view, registrations)?;
@@ -63,7 +63,7 @@ pub fn trail_of(
 fn read_marks(
     view: &dyn View,
     range: KeyRange,
-    next: &mut BTreeMap<AuditPlace, Vec<KeyRange>>,
+    next: &mut BTreeMap<AuditPosition, Vec<KeyRange>>,
 ) -> Result<(), ViewFault> {
     let marks = view.range(&range.from, &range.to, Order::Ascending, MARKS_AT_ONCE)?;
     for (mark, _) in &marks {
@@ -77,7 +77,8 @@ fn read_marks(
 
 /// Lists each slot that this person's bookings have had, with the period during which the booking had that slot.
 fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, Interval)>, ViewFault> {
-    let (ever, mut slots) = (Interval { start: ClusterTime::MIN, end: ClusterTime::MAX }, Vec::new());
+    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+    let mut slots = Vec::new();
     for patient in registrations {
         let mut after = None;
         loop {
@@ -102,14 +103,14 @@ fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, I
 fn opened_ranges(
     view: &dyn View,
     slots: &[(Slot, Interval)],
-    first: AuditPlace,
+    first: AuditPosition,
 ) -> Result<BTreeSet<[Vec<u8>; 2]>, ViewFault> {
     let mut ranges = BTreeSet::new();
     for (unit, start, end) in
         BTreeSet::from_iter(slots.iter().map(|(it, _)| (it.unit, it.interval.start, it.interval.end)))
     {
         let earliest = ClusterTime::saturating_from_millis(start.millis() - OPENED_MS_MAX);
-        let [mut from, to] = [earliest, end].map(|day| audit_by_day_key(unit, day, AuditPlace::default()));
+        let [mut from, to] = [earliest, end].map(|day| audit_by_day_key(unit, day, AuditPosition::default()));
         while let Some((mark, _)) = view.range(&from, &to, Order::Ascending, 1)?.pop() {
             let day =
                 mark.split_last_chunk::<{ size_of::<u64>() + size_of::<u16>() }>().map_or(&[][..], |(day, _)| day);

@@ -51,7 +51,7 @@ pub fn trail_head(view: &dyn View) -> Result<TrailHead, ViewFault> {
 
 /// The position of an entry in the audit trail.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct AuditPlace {
+pub struct AuditPosition {
     /// The index of the log entry that caused the audit entry.
     pub index: u64,
     /// The position among the audit entries of that log entry, from 0.
@@ -59,23 +59,23 @@ pub struct AuditPlace {
 }
 
 /// Key of the row whose first audit entry is at `place`.
-pub fn audit_key(place: AuditPlace) -> Vec<u8> {
+pub fn audit_key(place: AuditPosition) -> Vec<u8> {
     key(prefix::AUDIT, &[&place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
 
 /// Key of an audit entry's row in the index by patient.
-pub fn audit_by_patient_key(patient: PatientId, place: AuditPlace) -> Vec<u8> {
+pub fn audit_by_patient_key(patient: PatientId, place: AuditPosition) -> Vec<u8> {
     key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes(), &place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
 
-pub(super) fn place_of(key: &[u8]) -> Result<AuditPlace, ViewFault> {
+pub(super) fn place_of(key: &[u8]) -> Result<AuditPosition, ViewFault> {
     let fault = || ViewFault::Row { prefix: prefix_of(key) };
     let (rest, ordinal) = key.split_last_chunk::<2>().ok_or_else(fault)?;
     let index = rest.last_chunk::<8>().ok_or_else(fault)?;
-    Ok(AuditPlace { index: u64::from_be_bytes(*index), ordinal: u16::from_be_bytes(*ordinal) })
+    Ok(AuditPosition { index: u64::from_be_bytes(*index), ordinal: u16::from_be_bytes(*ordinal) })
 }
 
-pub(super) fn audit_by_day_key(unit: UnitId, start: ClusterTime, place: AuditPlace) -> Vec<u8> {
+pub(super) fn audit_by_day_key(unit: UnitId, start: ClusterTime, place: AuditPosition) -> Vec<u8> {
     key(
         prefix::AUDIT_BY_DAY,
         &[unit.as_bytes(), &start.to_key(), &place.index.to_be_bytes(), &place.ordinal.to_be_bytes()],
@@ -88,24 +88,24 @@ pub enum AuditFrom {
     /// At the first entry of this log index or a later one.
     Index(u64),
     /// After an entry that was read.
-    After(AuditPlace),
+    After(AuditPosition),
 }
 
 /// The most rows that one scan fetches. Each row may hold many entries.
 const RUNS_READ_MAX: usize = 128;
 
-type Placed = (AuditPlace, AuditEntry);
+type PositionedEntry = (AuditPosition, AuditEntry);
 
-impl AuditPlace {
+impl AuditPosition {
     /// Returns the earliest position at which the row that holds this entry can start.
     const fn run_start(self) -> Self {
         Self { ordinal: self.ordinal - self.ordinal % RUN_ENTRIES_MAX, ..self }
     }
 }
 
-fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<Placed>, ViewFault> {
+fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<PositionedEntry>, ViewFault> {
     let (first, AuditRun(entries)) = (place_of(key)?, decode(key, value)?);
-    Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPlace { ordinal, ..first }).zip(entries).collect())
+    Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPosition { ordinal, ..first }).zip(entries).collect())
 }
 
 /// Returns the entries in `range` whose position passes `is_wanted`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -114,9 +114,10 @@ fn entries_in(
     mut range: KeyRange,
     order: Order,
     limit: usize,
-    is_wanted: &dyn Fn(AuditPlace) -> bool,
-) -> Result<Vec<Placed>, ViewFault> {
-    let (limit, mut found) = (limit.min(PAGE_ROWS_MAX), Vec::new());
+    is_wanted: &dyn Fn(AuditPosition) -> bool,
+) -> Result<Vec<PositionedEntry>, ViewFault> {
+    let limit = limit.min(PAGE_ROWS_MAX);
+    let mut found = Vec::new();
     while found.len() < limit {
         let rows_max = (limit - found.len()).min(RUNS_READ_MAX);
         let rows = view.range(&range.from, &range.to, order, rows_max)?;
@@ -141,21 +142,26 @@ fn entries_in(
 }
 
 /// Returns the entries from `first` on whose log index is below `index_end`.
-fn entries_from(view: &dyn View, first: AuditPlace, index_end: u64, limit: usize) -> Result<Vec<Placed>, ViewFault> {
+fn entries_from(
+    view: &dyn View,
+    first: AuditPosition,
+    index_end: u64,
+    limit: usize,
+) -> Result<Vec<PositionedEntry>, ViewFault> {
     let range =
-        KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPlace { index: index_end, ordinal: 0 }) };
+        KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPosition { index: index_end, ordinal: 0 }) };
     entries_in(view, range, Order::Ascending, limit, &|place| place >= first)
 }
 
 /// Loads the entry that an index key points to. The key ends with the entry's position.
-fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<Placed, ViewFault> {
+fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<PositionedEntry, ViewFault> {
     let wanted = place_of(mark)?;
     let found = run_with(view, wanted)?.into_iter().find(|(place, _)| *place == wanted);
     found.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
 }
 
 /// Returns all entries of the row that contains the position `wanted`.
-pub(super) fn run_with(view: &dyn View, wanted: AuditPlace) -> Result<Vec<Placed>, ViewFault> {
+pub(super) fn run_with(view: &dyn View, wanted: AuditPosition) -> Result<Vec<PositionedEntry>, ViewFault> {
     for key in [wanted, wanted.run_start()].map(audit_key) {
         let run = view.get(&key)?.map(|value| entries_of(&key, &value)).transpose()?.unwrap_or_default();
         if run.iter().any(|(place, _)| *place == wanted) {
@@ -171,12 +177,12 @@ pub fn audit(
     from: AuditFrom,
     index_end: u64,
     limit: usize,
-) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let first = match from {
-        AuditFrom::Index(index) => AuditPlace { index, ordinal: 0 },
-        AuditFrom::After(AuditPlace { index, ordinal }) => match ordinal.checked_add(1) {
-            Some(ordinal) => AuditPlace { index, ordinal },
-            None => AuditPlace { index: index.saturating_add(1), ordinal: 0 },
+        AuditFrom::Index(index) => AuditPosition { index, ordinal: 0 },
+        AuditFrom::After(AuditPosition { index, ordinal }) => match ordinal.checked_add(1) {
+            Some(ordinal) => AuditPosition { index, ordinal },
+            None => AuditPosition { index: index.saturating_add(1), ordinal: 0 },
         },
     };
     entries_from(view, first, index_end, limit)
@@ -185,9 +191,9 @@ pub fn audit(
 /// The last entries of the trail, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn audit_newest(
     view: &dyn View,
-    before: Option<AuditPlace>,
+    before: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix::AUDIT, &[]));
     if let Some(before) = before {
         range = range.before(audit_key(before));
@@ -197,17 +203,18 @@ pub fn audit_newest(
 
 /// Returns the position of the first entry with at least this sequence, or `None` past the end. Sequence and log index grow
 /// together, so this is a binary search over log indexes: about two reads per doubling of the log.
-pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPlace>, ViewFault> {
+pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPosition>, ViewFault> {
     let head = trail_head(view)?;
     if sequence > head.sequence {
         return Ok(None);
     }
     // Invariant: the first entry at or after `low` may be too early, but the first at or after `high` is not.
-    let (mut low, mut high) = (0, head.index);
+    let mut low = 0;
+    let mut high = head.index;
     while low < high {
         let middle = low + (high - low) / 2;
         // If the last entry up to `middle` is too early, so are all entries before it.
-        let last = audit_newest(view, Some(AuditPlace { index: middle + 1, ordinal: 0 }), 1)?;
+        let last = audit_newest(view, Some(AuditPosition { index: middle + 1, ordinal: 0 }), 1)?;
         let early = last.first().is_none_or(|(_, entry)| entry.sequence < sequence);
         if early { low = middle + 1 } else { high = middle }
     }
@@ -215,7 +222,7 @@ pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPlac
     let first = audit(view, AuditFrom::Index(low), u64::MAX, 1)?;
     Ok(first.first().map(|(place, entry)| {
         let ordinal = u16::try_from(sequence.saturating_sub(entry.sequence)).unwrap_or(u16::MAX);
-        AuditPlace { index: place.index, ordinal }
+        AuditPosition { index: place.index, ordinal }
     }))
 }
 
@@ -224,7 +231,7 @@ pub fn audit_from_sequence(
     view: &dyn View,
     sequence: u64,
     limit: usize,
-) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let Some(place) = audit_place_of(view, sequence)? else { return Ok(Vec::new()) };
     entries_from(view, place, u64::MAX, limit)
 }
@@ -233,9 +240,9 @@ pub fn audit_from_sequence(
 pub fn audit_of_patient(
     view: &dyn View,
     patient: PatientId,
-    after: Option<AuditPlace>,
+    after: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()]));
     if let Some(after) = after {
         range = range.after(&audit_by_patient_key(patient, after));
@@ -248,9 +255,9 @@ pub fn audit_of_patient(
 pub(crate) fn latest_audit_of_patient(
     view: &dyn View,
     patient: PatientId,
-    before: Option<AuditPlace>,
+    before: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()]));
     if let Some(before) = before {
         range = range.before(audit_by_patient_key(patient, before));
@@ -274,7 +281,8 @@ pub fn journal_last(view: &dyn View, node: NodeId, journal: JournalId) -> Result
 pub fn audit_index_at(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
     /// After skipping this many log entries of reads, the search settles for an earlier index.
     const PASSED_MAX: usize = 5_000;
-    let (mut low, mut high) = (0, trail_head(view)?.index.saturating_add(1));
+    let mut low = 0;
+    let mut high = trail_head(view)?.index.saturating_add(1);
     while low < high {
         let middle = low + (high - low) / 2;
         let (mut next, mut is_earlier) = (middle, false);

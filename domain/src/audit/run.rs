@@ -54,7 +54,8 @@ impl Encode<()> for HashedRun<'_> {
         }
         encoder.encode(entries.first())?;
         for ((before, digest), entry) in entries.iter().zip(digests).zip(entries.iter().skip(1)) {
-            let (expected, mut mask) = (expected_after(before, *digest), 0);
+            let expected = expected_after(before, *digest);
+            let mut mask = 0;
             macro_rules! compare {
                 ($field:ident, $bit:expr) => {
                     if entry.$field != expected.$field {
@@ -84,9 +85,11 @@ impl<'b> Decode<'b, ()> for AuditRun {
             _ => Some(1),
         };
         let count = count.ok_or_else(|| decode::Error::message("no run has this length"))?;
-        let (mut entries, mut entry) = (Vec::new(), decoder.decode::<AuditEntry>()?);
+        let mut entries = Vec::new();
+        let mut entry = decoder.decode::<AuditEntry>()?;
         for _ in 1..count {
-            let (mask, mut next) = (decoder.u16()?, expected_after(&entry, entry_digest(&entry)));
+            let mask = decoder.u16()?;
+            let mut next = expected_after(&entry, entry_digest(&entry));
             macro_rules! read_field {
                 ($field:ident, $bit:expr) => {
                     if mask & $bit != 0 {

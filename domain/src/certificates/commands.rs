@@ -1,11 +1,11 @@
 //! Admitting, extending and revoking certificates.
 
 use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, Lease, LeaseClock, Validity};
-use crate::bounds::{hold, times};
+use crate::bounds::{check_times, require};
 use crate::level::{LEVEL_4, LEVEL_7, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -33,13 +33,13 @@ impl Rule for Admit {
         check(std::slice::from_ref(&self.0))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut table = Table::open(case)?;
-        let row = match rows::certificate(case.view, &self.0.serial)? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut table = Table::open(context)?;
+        let row = match rows::certificate(context.view, &self.0.serial)? {
             Some(row) if row.has_ended(&table.before) => return Err(Rejection::CertificateEnded.into()),
             Some(row) => row,
             None => CertificateRow {
-                admitted_by: (level(case.view)? >= LEVEL_7).then_some(case.actor.id),
+                admitted_by: (level(context.view)? >= LEVEL_7).then_some(context.actor.id),
                 ..table.new_row(&self.0)?.ok_or(Rejection::TooManyCertificates)?
             },
         };
@@ -65,14 +65,14 @@ impl Rule for Revoke {
         check(&self.0)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut table = Table::open(case)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut table = Table::open(context)?;
         for certificate in &self.0 {
-            let row = match rows::certificate(case.view, &certificate.serial)? {
+            let row = match rows::certificate(context.view, &certificate.serial)? {
                 Some(row) => row,
                 None => table.new_row(certificate)?.ok_or(Rejection::TooManyCertificates)?,
             };
-            table.put(&CertificateRow { revoked_at: row.revoked_at.or(Some(case.at)), ..row });
+            table.put(&CertificateRow { revoked_at: row.revoked_at.or(Some(context.at)), ..row });
         }
         Ok(table.finish())
     }
@@ -95,13 +95,13 @@ impl Rule for NoteUse {
         check(&self.0)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut table = Table::open(case)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut table = Table::open(context)?;
         for certificate in &self.0 {
             // The first node of a new or restored cluster has nobody to admit its certificate. No other node gets here without a
             // row.
-            let is_own = certificate.identity.ends_with(&format!("/node/{}", case.via));
-            let row = match rows::certificate(case.view, &certificate.serial)? {
+            let is_own = certificate.identity.ends_with(&format!("/node/{}", context.via));
+            let row = match rows::certificate(context.view, &certificate.serial)? {
                 Some(row) => Some(row).filter(|row| row.validity(&table.before) == Validity::Valid),
                 None if certificate.lease == Lease::None || is_own => table.new_row(certificate)?,
                 None => None,
@@ -110,23 +110,23 @@ impl Rule for NoteUse {
                 table.put(&CertificateRow { used_day: table.clock.day, ..row });
             }
         }
-        Ok(Done::unlisted(table.finish().changes))
+        Ok(Effects::unaudited(table.finish().changes))
     }
 }
 
 fn check(certificates: &[Certificate]) -> Result<(), Rejection> {
-    hold(certificates.len() <= BATCH_MAX, Field::Content)?;
+    require(certificates.len() <= BATCH_MAX, Field::Content)?;
     certificates.iter().try_for_each(|Certificate { serial, identity, not_after, .. }| {
-        hold((1..=SERIAL_DIGITS_MAX).contains(&serial.len()), Field::Id)?;
-        hold(serial.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f')), Field::Id)?;
-        hold(identity.len() <= IDENTITY_BYTES_MAX && identity.bytes().all(|b| b.is_ascii_graphic()), Field::Slug)?;
-        times(&[*not_after])
+        require((1..=SERIAL_DIGITS_MAX).contains(&serial.len()), Field::Id)?;
+        require(serial.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f')), Field::Id)?;
+        require(identity.len() <= IDENTITY_BYTES_MAX && identity.bytes().all(|b| b.is_ascii_graphic()), Field::Slug)?;
+        check_times(&[*not_after])
     })
 }
 
 /// Collects one command's changes to the certificate table.
 struct Table<'a> {
-    case: &'a Case<'a>,
+    context: &'a RuleContext<'a>,
     before: LeaseClock,
     clock: LeaseClock,
     added: usize,
@@ -134,20 +134,20 @@ struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    fn open(case: &'a Case<'a>) -> Result<Self, ViewFault> {
-        let before = rows::lease_clock(case.view)?;
-        Ok(Self { case, before, clock: before.advanced(case.at), added: 0, changes: Changes::new() })
+    fn open(context: &'a RuleContext<'a>) -> Result<Self, ViewFault> {
+        let before = rows::lease_clock(context.view)?;
+        Ok(Self { context, before, clock: before.advanced(context.at), added: 0, changes: Changes::new() })
     }
 
     /// Builds a new row, or returns `None` if the table is full. Expired certificates of the same identity are deleted, so that
     /// monthly renewals do not fill the table.
     fn new_row(&mut self, certificate: &Certificate) -> Result<Option<CertificateRow>, ViewFault> {
-        let all = rows::certificates(self.case.view)?;
+        let all = rows::certificates(self.context.view)?;
         if all.len() + self.added >= CERTIFICATES_MAX {
             return Ok(None);
         }
         for old in all.iter().filter(|row| row.revoked_at.is_none()).map(|row| &row.certificate) {
-            if old.identity == certificate.identity && old.lease == Lease::None && old.not_after < self.case.at {
+            if old.identity == certificate.identity && old.lease == Lease::None && old.not_after < self.context.at {
                 delete(&mut self.changes, rows::certificate_key(&old.serial));
             }
         }
@@ -164,8 +164,8 @@ impl<'a> Table<'a> {
         put(&mut self.changes, rows::certificate_key(&row.certificate.serial), row);
     }
 
-    fn finish(mut self) -> Done {
+    fn finish(mut self) -> Effects {
         put(&mut self.changes, rows::lease_clock_key(), &self.clock);
-        Done::changed(0, self.changes)
+        Effects::changed(0, self.changes)
     }
 }

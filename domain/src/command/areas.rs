@@ -2,15 +2,15 @@
 
 use super::Command;
 use crate::outcome::Rejection;
-use crate::rule::{Case, Right, Rule, Ruling};
+use crate::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::view::{View, ViewFault};
 use crate::{
     agenda, audit, consents, directory, images, imports, lead, members, patients, provisional, records, upgrade,
 };
 
 impl Command {
-    /// Calls `ask` with this command's rule.
-    fn ask<T>(&self, ask: impl FnOnce(&dyn Rule) -> T) -> T {
+    /// Calls `with_rule` with this command's rule.
+    fn with_rule<T>(&self, ask: impl FnOnce(&dyn Rule) -> T) -> T {
         match self {
             Self::CreateCluster {
                 cluster_id,
@@ -141,7 +141,7 @@ impl Command {
             Self::Deliver { origin, command } => ask(&provisional::Deliver {
                 origin,
                 rule: &**command,
-                manner: command.provisional_manner(),
+                lost_access_policy: command.lost_access_policy(),
                 registration: command.registration(),
             }),
             Self::NoteDelivery(command) => ask(command),
@@ -248,22 +248,22 @@ impl Command {
 
 impl Rule for Command {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.ask(|command| command.right(view))
+        self.with_rule(|command| command.right(view))
     }
 
     fn level(&self) -> u32 {
-        self.ask(|command| command.level())
+        self.with_rule(|command| command.level())
     }
 
     fn level_to_write(&self) -> u32 {
-        self.ask(|command| command.level_to_write())
+        self.with_rule(|command| command.level_to_write())
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        self.ask(|command| command.check_limits())
+        self.with_rule(|command| command.check_limits())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        self.ask(|command| command.decide(case))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        self.with_rule(|command| command.decide(context))
     }
 }

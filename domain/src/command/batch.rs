@@ -1,11 +1,11 @@
 //! Many commands in one log entry. `apply::batch` decides them.
 
 use super::{Command, Envelope};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::RequestId;
 use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
-use crate::rule::{Case, Right, Rule, Ruling};
+use crate::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Actor, Role, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -119,23 +119,23 @@ impl Rule for Batch {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=Self::PARTS_MAX).contains(&self.parts.len()), Field::Kind)?;
-        hold(self.commands().all(|command| command.description().fits_a_batch), Field::Kind)?;
-        hold(self.grouping == Grouping::Each || self.requests() == 0, Field::Kind)
+        require((1..=Self::PARTS_MAX).contains(&self.parts.len()), Field::Kind)?;
+        require(self.commands().all(|command| command.description().fits_a_batch), Field::Kind)?;
+        require(self.grouping == Grouping::Each || self.requests() == 0, Field::Kind)
     }
 
     /// Always rejects. Only `apply` can decide a batch, because each part writes to the audit trail.
-    fn decide(&self, _: &Case<'_>) -> Ruling {
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
         Err(Rejection::Invalid { field: Field::Kind }.into())
     }
 }
 
 impl Command {
     /// Returns the commands inside a batch, a delivery or an import. Any other command returns itself.
-    pub fn all_carried_mut(&mut self) -> Vec<&mut Self> {
-        let Self::Batch(batch) = self else { return vec![self.carried_mut()] };
+    pub fn all_inner_mut(&mut self) -> Vec<&mut Self> {
+        let Self::Batch(batch) = self else { return vec![self.inner_mut()] };
         let carried = batch.parts.iter_mut().filter_map(|part| match part {
-            Part::Write { command, .. } | Part::Request { command, .. } => Some(command.carried_mut()),
+            Part::Write { command, .. } | Part::Request { command, .. } => Some(command.inner_mut()),
             Part::Refused(_) => None,
         });
         carried.collect()

@@ -6,7 +6,7 @@
 use super::Command;
 use crate::agenda::{AmendAppointment, Amendment};
 use crate::id::PatientId;
-use crate::imports::{Deed, Detail, Subject, Target};
+use crate::imports::{Detail, ImportAction, Subject, Target};
 use crate::people::{Authenticate, Change, Manage, Step};
 use crate::provisional::Action;
 use crate::trail::Object;
@@ -27,7 +27,7 @@ pub struct Description {
     /// levels.
     pub fits_a_batch: bool,
     /// The roles in which an import may wrap the command.
-    pub deeds: &'static [Deed],
+    pub deeds: &'static [ImportAction],
     /// The command's action in an outbox. `None` if the command always needs a majority.
     pub outbox: Option<Action>,
 }
@@ -61,7 +61,7 @@ impl Description {
 
     /// Lets imports wrap the command in these roles.
     #[must_use]
-    pub fn imported(self, deeds: &'static [Deed]) -> Self {
+    pub fn imported(self, deeds: &'static [ImportAction]) -> Self {
         Self { deeds, ..self }
     }
 
@@ -80,7 +80,7 @@ impl Command {
     /// Returns the description, and the objects that an import marks when it wraps the command.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn describe(&self) -> (Description, Vec<Target>) {
-        use Deed::{Retract, Undo, Write};
+        use ImportAction::{Retract, Undo, Write};
         let whole = |subject| vec![Target { subject, detail: None, is_whole: true }];
         let partly = |subject| vec![Target { subject, detail: None, is_whole: false }];
         let unmarked = |description| (description, Vec::new());

@@ -11,12 +11,12 @@ const CARRIERS: [u32; 3] = [95, 100, Batch::NUMBER];
 
 impl Command {
     /// Returns how an outbox treats the command, or `None` if the command always needs a majority.
-    pub fn provisional_manner(&self) -> Option<LostAccessPolicy> {
-        self.description().outbox.map(Action::manner)
+    pub fn lost_access_policy(&self) -> Option<LostAccessPolicy> {
+        self.description().outbox.map(Action::lost_access_policy)
     }
 
     /// Returns the command inside a delivery or an import. Any other command returns itself.
-    pub fn carried_mut(&mut self) -> &mut Self {
+    pub fn inner_mut(&mut self) -> &mut Self {
         match self {
             Self::Deliver { command, .. } | Self::Import { command, .. } => command,
             other => other,

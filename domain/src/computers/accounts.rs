@@ -2,16 +2,16 @@
 
 use super::rights::{computer_rule_basics, in_use, known};
 use super::rows::{self, Account, ComputerRow};
-use crate::bounds::{contents, hold, ids, is_name};
+use crate::bounds::{check_contents, check_ids, is_name, require};
 use crate::directory;
 use crate::id::{ComputerId, UnitId};
 use crate::level::LEVEL_5;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::rotation::rows::first_unexposed_epoch;
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -42,12 +42,12 @@ pub(super) fn is_current(view: &dyn View, account: &Account) -> Result<bool, Vie
 }
 
 /// Loads the computer's row, and checks that the command comes from that computer and that its account works.
-pub(super) fn sender(case: &Case<'_>, computer: &str) -> Result<ComputerRow, Stop> {
-    let row = known(case.view, computer)?;
-    if case.actor != row.actor() {
+pub(super) fn sender(context: &RuleContext<'_>, computer: &str) -> Result<ComputerRow, RuleError> {
+    let row = known(context.view, computer)?;
+    if context.actor != row.actor() {
         return Err(Rejection::Denied.into());
     }
-    check_account(case.view, &row)??;
+    check_account(context.view, &row)??;
     Ok(row)
 }
 
@@ -70,13 +70,13 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View) -> Result<Changes, Vie
 }
 
 /// Writes a computer's row, unless it is unchanged.
-pub(super) fn save(before: &ComputerRow, row: &ComputerRow) -> Done {
-    if before == row { Done::unchanged(1) } else { Done::row(rows::computer_key(&row.name), row) }
+pub(super) fn save(before: &ComputerRow, row: &ComputerRow) -> Effects {
+    if before == row { Effects::unchanged(1) } else { Effects::row(rows::computer_key(&row.name), row) }
 }
 
 fn check_terms(quota_bytes: Option<u64>, every_ms: Option<u64>) -> Result<(), Rejection> {
-    hold(quota_bytes.is_none_or(|bytes| bytes >= QUOTA_BYTES_MIN), Field::Quota)?;
-    hold(every_ms.is_none_or(|ms| ms <= EVERY_MS_MAX), Field::Period)
+    require(quota_bytes.is_none_or(|bytes| bytes >= QUOTA_BYTES_MIN), Field::Quota)?;
+    require(every_ms.is_none_or(|ms| ms <= EVERY_MS_MAX), Field::Period)
 }
 
 /// Adds a computer. Adding the same name in the same unit again changes nothing, so the computer keeps its passwords.
@@ -111,33 +111,33 @@ impl Rule for Add {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(is_name(&self.computer), Field::Slug)?;
-        ids(&[self.id.is_nil()])?;
-        contents(&[&self.account.secrets])?;
+        require(is_name(&self.computer), Field::Slug)?;
+        check_ids(&[self.id.is_nil()])?;
+        check_contents(&[&self.account.secrets])?;
         check_terms(Some(self.quota_bytes), Some(self.every_ms))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let all = rows::computers(case.view)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let all = rows::computers(context.view)?;
         match all.iter().find(|row| row.name == self.computer || row.id == self.id) {
             Some(row) if row.removed_at.is_some() => return Err(Rejection::ComputerRemoved.into()),
-            Some(row) if (&row.name, row.unit) == (&self.computer, self.unit) => return Ok(Done::unchanged(1)),
-            Some(_) => return Err(Rejection::Exists { what: What::Computer }.into()),
+            Some(row) if (&row.name, row.unit) == (&self.computer, self.unit) => return Ok(Effects::unchanged(1)),
+            Some(_) => return Err(Rejection::Exists { what: ObjectKind::Computer }.into()),
             None if all.len() >= COMPUTERS_MAX => return Err(Rejection::TooManyComputers.into()),
             None => {}
         }
-        directory::rows::unit(case.view, self.unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
         let row = ComputerRow {
             id: self.id,
             name: self.computer.clone(),
             unit: self.unit,
-            added_at: case.at,
+            added_at: context.at,
             account: self.account.clone(),
             quota_bytes: self.quota_bytes,
             every_ms: self.every_ms,
             ..ComputerRow::default()
         };
-        Ok(Done::row(rows::computer_key(&row.name), &row))
+        Ok(Effects::row(rows::computer_key(&row.name), &row))
     }
 }
 
@@ -162,8 +162,8 @@ impl Rule for Change {
         check_terms(self.quota_bytes, self.every_ms)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = in_use(case.view, &self.computer)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = in_use(context.view, &self.computer)?;
         let quota_bytes = self.quota_bytes.unwrap_or(row.quota_bytes);
         Ok(save(&row, &ComputerRow { quota_bytes, every_ms: self.every_ms.unwrap_or(row.every_ms), ..row.clone() }))
     }
@@ -184,16 +184,18 @@ impl Rule for Renew {
     computer_rule_basics!(Reset);
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[&self.account.secrets])
+        check_contents(&[&self.account.secrets])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = in_use(case.view, &self.computer)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = in_use(context.view, &self.computer)?;
         if self.account.version != row.account.version.saturating_add(1) {
             return Err(Rejection::StaleVersion { current: row.account.version }.into());
         }
         // The old password no longer works, so no existing installation of the script does either.
-        let (account, installation, second_writer_at) = (self.account.clone(), None, None);
+        let account = self.account.clone();
+        let installation = None;
+        let second_writer_at = None;
         Ok(save(&row, &ComputerRow { account, installation, second_writer_at, ..row.clone() }))
     }
 }
@@ -213,15 +215,15 @@ impl Rule for Remove {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = known(case.view, &self.computer)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = known(context.view, &self.computer)?;
         if row.removed_at.is_some() {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
-        let mut edit = Edit::new(case.view);
-        let row = ComputerRow { removed_at: Some(case.at), handover: None, pruning_until: None, ..row };
+        let mut edit = Edit::new(context.view);
+        let row = ComputerRow { removed_at: Some(context.at), handover: None, pruning_until: None, ..row };
         edit.put(rows::computer_key(&row.name), &row);
-        announce_in(case, &mut edit, Sensitive::ComputerRemoved)?;
-        Ok(Done::changed(1, edit.into_changes()))
+        announce_in(context, &mut edit, Sensitive::ComputerRemoved)?;
+        Ok(Effects::changed(1, edit.into_changes()))
     }
 }

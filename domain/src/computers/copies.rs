@@ -2,14 +2,14 @@
 
 use super::deletion::drop_file;
 use super::rights::{computer_rule_basics, known};
-use super::rows::{self, Arrival, Copied, Damage, FileKind};
-use crate::bounds::hold;
+use super::rows::{self, Arrival, CopyProgress, Damage, FileKind};
+use crate::bounds::require;
 use crate::id::ComputerId;
 use crate::images::rows::StoreRef;
 use crate::images::{Copies, Holders, SITES_MIN};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, read};
-use crate::rule::{Case, Done, Rule, Ruling};
+use crate::rule::{Effects, Rule, RuleContext, RuleResult};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
@@ -19,9 +19,9 @@ const COUNTED_MAX: usize = 256;
 pub const LOST_MAX: usize = 64;
 
 /// Returns how far the repository is stored at two sites. After the loss of a store, the count starts again from zero.
-pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -> Result<Copied, ViewFault> {
+pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -> Result<CopyProgress, ViewFault> {
     let counts = |store: &StoreRef| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
-    let row = read::<Copied>(view, &rows::copied_key(computer))?;
+    let row = read::<CopyProgress>(view, &rows::copied_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
 }
 
@@ -30,7 +30,7 @@ pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -
 /// # Errors
 /// The rows cannot be read.
 pub fn copied_below(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
-    Ok(read::<Copied>(view, &rows::copied_key(computer))?.map_or(0, |row| row.below))
+    Ok(read::<CopyProgress>(view, &rows::copied_key(computer))?.map_or(0, |row| row.below))
 }
 
 /// Lists up to `limit` files, starting with the first that is not known to be at two sites.
@@ -69,22 +69,23 @@ impl Rule for NoteCopied {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (computer, holders) = (known(case.view, &self.computer)?.id, Holders::read(case.view)?);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let computer = known(context.view, &self.computer)?.id;
+        let holders = Holders::read(context.view)?;
         let mut last = None;
-        for file in waiting(case.view, &holders, computer, COUNTED_MAX)? {
-            if !can_advance(case.view, &holders, &file)? {
+        for file in waiting(context.view, &holders, computer, COUNTED_MAX)? {
+            if !can_advance(context.view, &holders, &file)? {
                 break;
             }
             last = Some(file);
         }
-        let mut edit = Edit::new(case.view);
+        let mut edit = Edit::new(context.view);
         if let Some(Arrival { number, arrived_bytes, .. }) = last {
             let stores = holders.0.iter().map(|(&node, holder)| StoreRef { node, incarnation: holder.incarnation });
-            let row = Copied { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
+            let row = CopyProgress { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
             edit.put(rows::copied_key(computer), &row);
         }
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
@@ -104,11 +105,12 @@ impl Rule for NoteLost {
     computer_rule_basics!(Expire);
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.numbers.len() <= LOST_MAX, Field::Chunks)
+        require(self.numbers.len() <= LOST_MAX, Field::Chunks)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = known(context.view, &self.computer)?;
+        let mut edit = Edit::new(context.view);
         let mut lost = 0;
         for number in &self.numbers {
             let Some(Arrival { file, .. }) = read(&edit, &rows::arrival_key(computer.id, *number))? else { continue };
@@ -122,9 +124,9 @@ impl Rule for NoteLost {
             }
         }
         if lost == 0 {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         edit.put(rows::computer_key(&computer.name), &computer);
-        Ok(Done::changed(lost, edit.into_changes()))
+        Ok(Effects::changed(lost, edit.into_changes()))
     }
 }

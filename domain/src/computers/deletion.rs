@@ -4,19 +4,19 @@
 //! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
 
 use super::accounts::sender;
-use super::files::{charge, done, put_in_use};
+use super::files::{charge, into_effects, put_in_use};
 use super::rights::{computer_rule_basics, in_use, known};
 use super::rows::{self, ComputerRow, Content, Damage, Deletions, FileKind, FileName, FileRow};
 use super::snapshots::last_complete;
 use crate::archive;
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::ActorId;
 use crate::images::{self, RESTORABLE_MS};
 use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::notices::{Sensitive, announce_in};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, prefix};
-use crate::rule::{Case, Done, Rule, Ruling};
+use crate::rule::{Effects, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -43,41 +43,41 @@ impl Rule for AllowPruning {
     computer_rule_basics!(ChangeState);
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.for_ms <= PRUNING_MS_MAX, Field::Period)
+        require(self.for_ms <= PRUNING_MS_MAX, Field::Period)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut row = in_use(case.view, &self.computer)?;
-        let until = ClusterTime::saturating_from_millis(case.at.millis().saturating_add(self.for_ms.into()));
-        if self.for_ms > 0 && !row.may_prune(case.at) && level(case.view)? >= LEVEL_7 {
-            if may_lack_data(case.view, &row)? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut row = in_use(context.view, &self.computer)?;
+        let until = ClusterTime::saturating_from_millis(context.at.millis().saturating_add(self.for_ms.into()));
+        if self.for_ms > 0 && !row.may_prune(context.at) && level(context.view)? >= LEVEL_7 {
+            if may_lack_data(context.view, &row)? {
                 row.damage.get_or_insert(Damage::default());
             }
-            row.pruning_since = Some(case.at);
+            row.pruning_since = Some(context.at);
         }
         row.pruning_until = (self.for_ms > 0).then_some(until);
-        row.pruning_by = (self.for_ms > 0 && level(case.view)? >= LEVEL_8).then_some(case.actor.id);
-        let mut edit = Edit::new(case.view);
-        if self.for_ms > 0 && level(case.view)? >= LEVEL_6 {
+        row.pruning_by = (self.for_ms > 0 && level(context.view)? >= LEVEL_8).then_some(context.actor.id);
+        let mut edit = Edit::new(context.view);
+        if self.for_ms > 0 && level(context.view)? >= LEVEL_6 {
             // Record missing packs as damage before `deletions` is reset: they stay missing whatever restic deletes next.
             if row.missing_packs() > 0 {
                 row.damage.get_or_insert(Damage { files: row.missing_packs(), replace_below: None });
             }
             row.deletions = None;
-            announce_in(case, &mut edit, Sensitive::PruningAllowed)?;
+            announce_in(context, &mut edit, Sensitive::PruningAllowed)?;
         }
         if let Some(damage) = row.damage.as_mut().filter(|_| self.for_ms > 0) {
             damage.replace_below = Some(row.next_number);
         }
-        end_repair(case.view, &mut row)?;
+        end_repair(context.view, &mut row)?;
         edit.put(rows::computer_key(&row.name), &row);
-        Ok(Done::changed(1, edit.into_changes()))
+        Ok(Effects::changed(1, edit.into_changes()))
     }
 }
 
-pub(crate) fn end_pruning_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::computers(edit)? {
-        if row.pruning_by == Some(author) && row.may_prune(case.at) {
+        if row.pruning_by == Some(author) && row.may_prune(context.at) {
             edit.put(rows::computer_key(&row.name), &ComputerRow { pruning_until: None, ..row });
         }
     }
@@ -111,63 +111,65 @@ impl Rule for DeleteFile {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = sender(context, &self.computer)?;
+        let mut edit = Edit::new(context.view);
         let FileName { kind, .. } = self.file;
-        if kind == FileKind::Config || kind != FileKind::Lock && !computer.may_prune(case.at) {
+        let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.at);
+        if kind == FileKind::Config || is_pruning_without_permission {
             return Err(Rejection::AppendOnly.into());
         }
-        let Some(row) = rows::file(case.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none()) else {
-            return Ok(Done::unlisted(edit.into_changes()));
+        let Some(row) = rows::file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none()) else {
+            return Ok(Effects::unaudited(edit.into_changes()));
         };
         if kind == FileKind::Lock {
             drop_file(&mut edit, &mut computer, self.file)?;
-            return Ok(done(kind, edit));
+            return Ok(into_effects(kind, edit));
         }
-        if level(case.view)? >= LEVEL_6 {
+        if level(context.view)? >= LEVEL_6 {
             if kind == FileKind::Snapshot
-                && last_complete(case.view, &computer, 0..u64::MAX)?.is_some_and(|last| last.number == row.number)
+                && last_complete(context.view, &computer, 0..u64::MAX)?.is_some_and(|last| last.number == row.number)
             {
-                return refuse_and_undo(case, computer);
+                return refuse_and_undo(context, computer);
             }
-            note_deletion(case.view, &mut computer, kind, row.number)?;
+            note_deletion(context.view, &mut computer, kind, row.number)?;
         }
         computer.deleted_files = computer.deleted_files.saturating_add(1);
         computer.deleted_bytes = computer.deleted_bytes.saturating_add(charge(kind, row.bytes));
-        take_out_of_use(&mut edit, &computer, kind, &row);
-        edit.put(rows::deleted_key(computer.id, case.at, row.number), &self.file);
-        edit.put(rows::file_key(computer.id, self.file), &FileRow { deleted_at: Some(case.at), ..row });
+        remove_from_in_use_index(&mut edit, &computer, kind, &row);
+        edit.put(rows::deleted_key(computer.id, context.at, row.number), &self.file);
+        edit.put(rows::file_key(computer.id, self.file), &FileRow { deleted_at: Some(context.at), ..row });
         end_repair(&edit, &mut computer)?;
         edit.put(rows::computer_key(&computer.name), &computer);
-        Ok(done(kind, edit))
+        Ok(into_effects(kind, edit))
     }
 }
 
 /// Rejects the deletion of the last complete snapshot, and undoes the pruning. `restic forget --prune` would continue after a
 /// plain rejection, and delete that snapshot's data.
-fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
-    if level(case.view)? < LEVEL_7 {
+fn refuse_and_undo(context: &RuleContext<'_>, mut computer: ComputerRow) -> RuleResult {
+    if level(context.view)? < LEVEL_7 {
         return Err(Rejection::AppendOnly.into());
     }
-    let mut edit = Edit::new(case.view);
+    let mut edit = Edit::new(context.view);
     (computer.pruning_until, computer.undoing_since) = (None, computer.undoing_since.or(computer.pruning_since));
-    announce_in(case, &mut edit, Sensitive::PruningUndone)?;
-    Ok(Done { refusal: Some(Rejection::AppendOnly), ..continue_prune_undo(edit, computer)? })
+    announce_in(context, &mut edit, Sensitive::PruningUndone)?;
+    Ok(Effects { refusal: Some(Rejection::AppendOnly), ..continue_prune_undo(edit, computer)? })
 }
 
 /// Undeletes the next batch of files. [`ExpireFiles`] continues with the files that do not fit one log entry.
-fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
+fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleResult {
     if let Some(since) = computer.undoing_since
-        && (bring_back(&mut edit, &mut computer, since)? as usize) < RESTORED_MAX
+        && (undelete(&mut edit, &mut computer, since)? as usize) < RESTORED_MAX
     {
         computer.undoing_since = None;
     }
     edit.put(rows::computer_key(&computer.name), &computer);
-    Ok(Done::changed(0, edit.into_changes()))
+    Ok(Effects::changed(0, edit.into_changes()))
 }
 
 /// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
-fn bring_back(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
+fn undelete(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
     let mut restored = 0;
     for file in rows::deleted(edit, computer.id, (since..ClusterTime::MAX, Order::Descending), RESTORED_MAX)? {
         let row = rows::file(edit, computer.id, file)?;
@@ -203,13 +205,13 @@ fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, nu
     Ok(())
 }
 
-fn take_out_of_use(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
+fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
     if kind != FileKind::Pack {
         edit.delete(rows::in_use_key(computer.id, kind, row.number));
     }
 }
 
-fn take_out_of_deleted(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: FileKind, row: &FileRow) {
+fn remove_from_deleted_index(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: FileKind, row: &FileRow) {
     let Some(at) = row.deleted_at else { return };
     edit.delete(rows::deleted_key(computer.id, at, row.number));
     computer.deleted_files = computer.deleted_files.saturating_sub(1);
@@ -224,7 +226,7 @@ pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: F
     if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
         computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(Deletions::OnlyPacks);
     }
-    take_out_of_deleted(edit, computer, file.kind, &row);
+    remove_from_deleted_index(edit, computer, file.kind, &row);
     put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
 }
 
@@ -235,8 +237,8 @@ pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: F
         edit.write(images::discard_upload(edit, upload)?);
         edit.delete(rows::arrival_key(computer.id, row.number));
     }
-    take_out_of_use(edit, computer, file.kind, &row);
-    take_out_of_deleted(edit, computer, file.kind, &row);
+    remove_from_in_use_index(edit, computer, file.kind, &row);
+    remove_from_deleted_index(edit, computer, file.kind, &row);
     edit.delete(rows::file_key(computer.id, file));
     computer.used_bytes = computer.used_bytes.saturating_sub(charge(file.kind, row.bytes));
     Ok(())
@@ -261,25 +263,26 @@ impl Rule for RestoreDeleted {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (before, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
-        let at = ageing(case.view, case.at)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let before = known(context.view, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        let at = expiry_reference_time(context.view, context.at)?;
         if is_gone(&before, at) {
-            return Err(Rejection::Unknown { what: What::Computer }.into());
+            return Err(Rejection::Unknown { what: ObjectKind::Computer }.into());
         }
         let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
-        let restored = bring_back(&mut edit, &mut computer, self.since.max(expired_before(at)))?;
+        let restored = undelete(&mut edit, &mut computer, self.since.max(expired_before(at)))?;
         if computer == before {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         edit.put(rows::computer_key(&computer.name), &computer);
-        Ok(Done::changed(restored, edit.into_changes()))
+        Ok(Effects::changed(restored, edit.into_changes()))
     }
 }
 
 /// Returns the time against which deleted files expire. It is zero for 30 days after a cluster restore, so that files restored
 /// from an old disk do not expire before an operator can undelete them.
-fn ageing(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+fn expiry_reference_time(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
     let is_recent = archive::restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
     Ok(if is_recent { ClusterTime::default() } else { at })
 }
@@ -312,7 +315,7 @@ fn expired(view: &dyn View, computer: &ComputerRow, at: ClusterTime, limit: usiz
 /// # Errors
 /// The rows cannot be read.
 pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> Result<bool, ViewFault> {
-    let at = ageing(view, at)?;
+    let at = expiry_reference_time(view, at)?;
     Ok(computer.undoing_since.is_some()
         || is_gone(computer, at)
         || computer.deleted_files > 0 && !expired(view, computer, at, 1)?.is_empty())
@@ -333,14 +336,15 @@ impl Rule for ExpireFiles {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = known(context.view, &self.computer)?;
+        let mut edit = Edit::new(context.view);
         if computer.undoing_since.is_some() {
             return continue_prune_undo(edit, computer);
         }
-        let at = ageing(case.view, case.at)?;
-        let files = expired(case.view, &computer, at, EXPIRED_MAX)?;
-        if !files.is_empty() && level(case.view)? >= LEVEL_7 && may_lack_data(case.view, &computer)? {
+        let at = expiry_reference_time(context.view, context.at)?;
+        let files = expired(context.view, &computer, at, EXPIRED_MAX)?;
+        if !files.is_empty() && level(context.view)? >= LEVEL_7 && may_lack_data(context.view, &computer)? {
             computer.damage.get_or_insert(Damage::default());
         }
         for file in &files {
@@ -350,10 +354,10 @@ impl Rule for ExpireFiles {
             edit.delete(rows::computer_key(&computer.name));
             edit.delete(rows::copied_key(computer.id));
         } else if files.is_empty() {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         } else {
             edit.put(rows::computer_key(&computer.name), &computer);
         }
-        Ok(Done::changed(0, edit.into_changes()))
+        Ok(Effects::changed(0, edit.into_changes()))
     }
 }

@@ -3,14 +3,14 @@
 
 use super::accounts::sender;
 use super::deletion::reinstate;
-use super::rights::upon;
+use super::rights::right_on_computer;
 use super::rows::{self, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::images::{self, BackupUpload};
 use crate::level::{LEVEL_5, LEVEL_6};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, PAGE_ROWS_MAX};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::Action;
 use crate::view::{View, ViewFault};
@@ -104,7 +104,7 @@ pub struct StoreFile {
 
 impl Rule for StoreFile {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon(view, &self.computer, Action::Commit)
+        right_on_computer(view, &self.computer, Action::Commit)
     }
 
     fn level(&self) -> u32 {
@@ -113,24 +113,25 @@ impl Rule for StoreFile {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_small = self.file.kind.is_small();
-        hold((1..=if is_small { SMALL_FILE_BYTES_MAX } else { FILE_BYTES_MAX }).contains(&self.bytes), Field::Size)?;
-        hold(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
-        hold(self.flaw.is_none() || self.file.kind == FileKind::Snapshot, Field::Kind)?;
+        require((1..=if is_small { SMALL_FILE_BYTES_MAX } else { FILE_BYTES_MAX }).contains(&self.bytes), Field::Size)?;
+        require(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
+        require(self.flaw.is_none() || self.file.kind == FileKind::Snapshot, Field::Kind)?;
         match &self.content {
-            NewContent::Small(frame) => hold(is_small, Field::Content).and(contents(&[frame])),
-            NewContent::Chunks(upload) => hold(!is_small, Field::Content).and(upload.check_limits()),
+            NewContent::Small(frame) => require(is_small, Field::Content).and(check_contents(&[frame])),
+            NewContent::Chunks(upload) => require(!is_small, Field::Content).and(upload.check_limits()),
             NewContent::Known => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = sender(context, &self.computer)?;
+        let mut edit = Edit::new(context.view);
         let FileName { kind, .. } = self.file;
-        match admit(case.view, &computer, self.file, self.bytes)?? {
+        match admit(context.view, &computer, self.file, self.bytes)?? {
             // The config's name is not a digest, so the offered bytes may differ from the stored ones.
             Admission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
-            Admission::Known(row) if row.deleted_at.is_none() => return Ok(Done::unlisted(edit.into_changes())),
-            _ if kind == FileKind::Key && !accepts_key_files(case, &computer)? => {
+            Admission::Known(row) if row.deleted_at.is_none() => return Ok(Effects::unaudited(edit.into_changes())),
+            _ if kind == FileKind::Key && !accepts_key_files(context, &computer)? => {
                 return Err(Rejection::AppendOnly.into());
             }
             Admission::Known(row) => reinstate(&mut edit, &mut computer, self.file, row),
@@ -140,7 +141,7 @@ impl Rule for StoreFile {
                     NewContent::Known => return Err(Rejection::NotThisStep.into()),
                     NewContent::Small(frame) => Content::Small(frame.clone()),
                     NewContent::Chunks(new) => {
-                        edit.write(images::store_backup(case, new, computer.unit, self.bytes)?);
+                        edit.write(images::store_backup(context, new, computer.unit, self.bytes)?);
                         computer.arrived_bytes = computer.arrived_bytes.saturating_add(self.bytes);
                         let (upload, arrived_bytes) = (new.upload, computer.arrived_bytes);
                         let arrival = Arrival { number, file: self.file, upload, arrived_bytes };
@@ -149,7 +150,7 @@ impl Rule for StoreFile {
                     }
                 };
                 let Self { bytes, flaw, .. } = *self;
-                let row = FileRow { number, bytes, stored_at: case.at, content, deleted_at: None, flaw };
+                let row = FileRow { number, bytes, stored_at: context.at, content, deleted_at: None, flaw };
                 put_in_use(&mut edit, &computer, self.file, &row);
                 computer.next_number = number.saturating_add(1);
                 computer.used_bytes = computer.used_bytes.saturating_add(charge(kind, self.bytes));
@@ -157,15 +158,15 @@ impl Rule for StoreFile {
             }
         }
         edit.put(rows::computer_key(&computer.name), &computer);
-        Ok(done(kind, edit))
+        Ok(into_effects(kind, edit))
     }
 }
 
 /// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
 /// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
-fn accepts_key_files(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
-    Ok(computer.may_prune(case.at)
-        || rows::in_use(case.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
+fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
+    Ok(computer.may_prune(context.at)
+        || rows::in_use(context.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
 }
 
 /// Returns the lowest file number of a key that restic may see. An older key is left from a `restic init` that was interrupted
@@ -188,9 +189,9 @@ pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: File
 }
 
 /// Finishes a file command. Only configs, keys and snapshots get audit entries, not the thousands of other files.
-pub(super) fn done(kind: FileKind, edit: Edit<'_>) -> Done {
+pub(super) fn into_effects(kind: FileKind, edit: Edit<'_>) -> Effects {
     match kind {
-        FileKind::Config | FileKind::Key | FileKind::Snapshot => Done::changed(1, edit.into_changes()),
-        FileKind::Lock | FileKind::Index | FileKind::Pack => Done::unlisted(edit.into_changes()),
+        FileKind::Config | FileKind::Key | FileKind::Snapshot => Effects::changed(1, edit.into_changes()),
+        FileKind::Lock | FileKind::Index | FileKind::Pack => Effects::unaudited(edit.into_changes()),
     }
 }

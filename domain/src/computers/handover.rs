@@ -2,7 +2,7 @@
 //! them, a manager confirms, and the operator collects them once.
 
 use super::accounts::{check_account, save};
-use super::rights::{computer_rule_basics, in_use, upon};
+use super::rights::{computer_rule_basics, in_use, right_on_computer};
 use super::rows::{self, ComputerRow, Handover};
 use crate::id::ActorId;
 use crate::level::LEVEL_5;
@@ -10,16 +10,16 @@ use crate::notices::{Sensitive, announce_in};
 use crate::outcome::Rejection;
 use crate::people;
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::Action;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-fn announced(case: &Case<'_>, row: &ComputerRow, kind: Sensitive, version: u32) -> Ruling {
-    let mut edit = Edit::new(case.view);
+fn announced(context: &RuleContext<'_>, row: &ComputerRow, kind: Sensitive, version: u32) -> RuleResult {
+    let mut edit = Edit::new(context.view);
     edit.put(rows::computer_key(&row.name), row);
-    announce_in(case, &mut edit, kind)?;
-    Ok(Done::changed(version, edit.into_changes()))
+    announce_in(context, &mut edit, kind)?;
+    Ok(Effects::changed(version, edit.into_changes()))
 }
 
 /// An operator requests the passwords, which cancels another operator's request. The outcome's version is the handover's number.
@@ -37,14 +37,14 @@ impl Rule for AskHandover {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = in_use(case.view, &self.computer)?;
-        if row.open_handover(case.at).is_some_and(|open| open.asked_by == case.actor.id) {
-            return Ok(Done::unchanged(row.handovers));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = in_use(context.view, &self.computer)?;
+        if row.open_handover(context.at).is_some_and(|open| open.asked_by == context.actor.id) {
+            return Ok(Effects::unchanged(row.handovers));
         }
-        let handover = Some(Handover { asked_by: case.actor.id, asked_at: case.at, confirmed_by: None });
+        let handover = Some(Handover { asked_by: context.actor.id, asked_at: context.at, confirmed_by: None });
         let row = ComputerRow { handovers: row.handovers.saturating_add(1), handover, ..row };
-        announced(case, &row, Sensitive::HandoverAsked, row.handovers)
+        announced(context, &row, Sensitive::HandoverAsked, row.handovers)
     }
 }
 
@@ -63,7 +63,7 @@ pub struct DecideHandover {
 
 impl Rule for DecideHandover {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
+        right_on_computer(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
     }
 
     fn level(&self) -> u32 {
@@ -74,19 +74,19 @@ impl Rule for DecideHandover {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if self.is_confirmed {
-            people::check_own_session(case.view, &case.actor)?;
+            people::check_own_session(context.view, &context.actor)?;
         }
-        let row = in_use(case.view, &self.computer)?;
-        let open = row.open_handover(case.at).filter(|_| row.handovers == self.number);
+        let row = in_use(context.view, &self.computer)?;
+        let open = row.open_handover(context.at).filter(|_| row.handovers == self.number);
         let open = open.ok_or(Rejection::NotThisStep)?;
-        let confirmed = Handover { confirmed_by: open.confirmed_by.or(Some(case.actor.id)), ..open };
+        let confirmed = Handover { confirmed_by: open.confirmed_by.or(Some(context.actor.id)), ..open };
         Ok(save(&row, &ComputerRow { handover: self.is_confirmed.then_some(confirmed), ..row.clone() }))
     }
 }
 
-pub(crate) fn end_handovers_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::computers(edit)? {
         if row.handover.is_some_and(|open| open.asked_by == author || open.confirmed_by == Some(author)) {
             edit.put(rows::computer_key(&row.name), &ComputerRow { handover: None, ..row });
@@ -114,14 +114,14 @@ impl Rule for CollectSecrets {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = in_use(case.view, &self.computer)?;
-        check_account(case.view, &row)??;
-        let own = row.open_handover(case.at).filter(|open| open.asked_by == case.actor.id);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = in_use(context.view, &self.computer)?;
+        check_account(context.view, &row)??;
+        let own = row.open_handover(context.at).filter(|open| open.asked_by == context.actor.id);
         if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
             return Err(Rejection::HandoverUnconfirmed.into());
         }
         let row = ComputerRow { handover: None, ..row };
-        announced(case, &row, Sensitive::HandedOver, row.account.version)
+        announced(context, &row, Sensitive::HandedOver, row.account.version)
     }
 }

@@ -2,11 +2,11 @@
 //! keep backing up under the same name, and a restore must not return the old computer's files.
 
 use super::accounts::{save, sender};
-use super::rights::upon;
+use super::rights::right_on_computer;
 use super::rows::ComputerRow;
 use crate::level::{LEVEL_8, level};
 use crate::outcome::Rejection;
-use crate::rule::{Case, Right, Rule, Ruling};
+use crate::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::trail::Action;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -32,7 +32,7 @@ pub fn records_installations(view: &dyn View) -> Result<bool, ViewFault> {
 
 impl Rule for NoteInstallation {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon(view, &self.computer, if self.installation.is_some() { Action::Commit } else { Action::Hold })
+        right_on_computer(view, &self.computer, if self.installation.is_some() { Action::Commit } else { Action::Hold })
     }
 
     fn level(&self) -> u32 {
@@ -43,10 +43,10 @@ impl Rule for NoteInstallation {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = sender(case, &self.computer)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = sender(context, &self.computer)?;
         let installation = self.installation.or(row.installation);
-        let second_writer_at = self.installation.is_none().then_some(case.at);
+        let second_writer_at = self.installation.is_none().then_some(context.at);
         Ok(save(&row, &ComputerRow { installation, second_writer_at, ..row.clone() }))
     }
 }

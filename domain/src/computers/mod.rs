@@ -34,4 +34,4 @@ pub use installation::{NoteInstallation, records_installations};
 pub use rows::{Account, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw, Handover, ServerRow};
 pub use servers::NoteServer;
 pub use snapshots::{ReportComplete, ReportFailure, Snapshot, snapshots};
-pub use standing::{Standing, State};
+pub use standing::{BackupStatus, State};

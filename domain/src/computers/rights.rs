@@ -2,8 +2,8 @@
 //! repository.
 
 use super::rows::{self, ComputerRow};
-use crate::outcome::{Rejection, What};
-use crate::rule::{Right, Scope, Stop};
+use crate::outcome::{ObjectKind, Rejection};
+use crate::rule::{Right, RuleError, Scope};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -26,19 +26,19 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     }
 }
 
-pub(super) fn upon(view: &dyn View, computer: &str, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_computer(view: &dyn View, computer: &str, action: Action) -> Result<Right, ViewFault> {
     Ok(match rows::computer(view, computer)? {
         Some(row) => Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Computer(row.id)) },
         None => Right::new(Module::Backups, action, Object::Many),
     })
 }
 
-pub(super) fn known(view: &dyn View, computer: &str) -> Result<ComputerRow, Stop> {
-    Ok(rows::computer(view, computer)?.ok_or(Rejection::Unknown { what: What::Computer })?)
+pub(super) fn known(view: &dyn View, computer: &str) -> Result<ComputerRow, RuleError> {
+    Ok(rows::computer(view, computer)?.ok_or(Rejection::Unknown { what: ObjectKind::Computer })?)
 }
 
 /// Loads a computer's row, and rejects the command if the computer was removed.
-pub(super) fn in_use(view: &dyn View, computer: &str) -> Result<ComputerRow, Stop> {
+pub(super) fn in_use(view: &dyn View, computer: &str) -> Result<ComputerRow, RuleError> {
     let row = known(view, computer)?;
     if row.removed_at.is_some() { Err(Rejection::ComputerRemoved.into()) } else { Ok(row) }
 }
@@ -47,7 +47,7 @@ pub(super) fn in_use(view: &dyn View, computer: &str) -> Result<ComputerRow, Sto
 macro_rules! computer_rule_basics {
     ($action:ident) => {
         fn right(&self, view: &dyn crate::view::View) -> Result<crate::rule::Right, crate::view::ViewFault> {
-            super::rights::upon(view, &self.computer, crate::trail::Action::$action)
+            super::rights::right_on_computer(view, &self.computer, crate::trail::Action::$action)
         }
 
         fn level(&self) -> u32 {

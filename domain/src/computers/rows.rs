@@ -300,7 +300,7 @@ pub struct Arrival {
 
 /// Records how much of a repository is stored at two sites.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Copied {
+pub struct CopyProgress {
     /// Every file with a lower number is at two sites.
     #[n(0)]
     pub(super) below: u64,

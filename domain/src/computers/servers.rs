@@ -1,11 +1,11 @@
 //! Records where restic reaches each node's web app, so that any node can give an operator the address.
 
 use super::rows::{self, ServerRow};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -30,13 +30,13 @@ impl Rule for NoteServer {
     fn check_limits(&self) -> Result<(), Rejection> {
         let only = |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
         let ServerRow { address, ca_pem } = &self.0;
-        hold((1..=ADDRESS_BYTES_MAX).contains(&address.len()) && only(address, ".-:[]"), Field::Node)?;
-        hold(ca_pem.len() <= PEM_BYTES_MAX && only(ca_pem, "+/=- \n"), Field::Content)
+        require((1..=ADDRESS_BYTES_MAX).contains(&address.len()) && only(address, ".-:[]"), Field::Node)?;
+        require(ca_pem.len() <= PEM_BYTES_MAX && only(ca_pem, "+/=- \n"), Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut edit = Edit::new(case.view);
-        edit.put(rows::server_key(case.via), &self.0);
-        Ok(Done::unlisted(edit.into_changes()))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        edit.put(rows::server_key(context.via), &self.0);
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }

@@ -7,12 +7,12 @@
 //! | a script that reports only failures, or restic alone | unless a failure is reported for its run |
 
 use super::accounts::{save, sender};
-use super::rights::upon;
+use super::rights::right_on_computer;
 use super::rows::{self, ComputerRow, FileKind, FileName, FileRow, Flaw};
 use crate::level::{LEVEL_5, LEVEL_6, reached_at};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, PAGE_ROWS_MAX};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::Action;
 use crate::view::{View, ViewFault};
@@ -57,7 +57,8 @@ pub fn snapshots(
     computer: &ComputerRow,
     as_of: Option<ClusterTime>,
 ) -> Result<Vec<Snapshot>, ViewFault> {
-    let (mut all, mut after) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut after = None;
     while let page @ [.., (last, _)] = &rows::files(view, (computer.id, FileKind::Snapshot), after, PAGE_ROWS_MAX)?[..]
     {
         for (file, row) in page.iter().filter(|(_, row)| row.is_seen(as_of)) {
@@ -101,7 +102,7 @@ pub struct ReportComplete {
 
 impl Rule for ReportComplete {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon(view, &self.computer, Action::Commit)
+        right_on_computer(view, &self.computer, Action::Commit)
     }
 
     fn level(&self) -> u32 {
@@ -112,15 +113,17 @@ impl Rule for ReportComplete {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
-        let row = rows::file(case.view, computer.id, self.snapshot)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let computer = sender(context, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        let row =
+            rows::file(context.view, computer.id, self.snapshot)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         if row.flaw == Some(Flaw::Unreported) {
             edit.put(rows::file_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
             edit.put(rows::computer_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
         }
         // No audit entry is needed, because storing the snapshot already made one.
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
@@ -137,7 +140,7 @@ pub struct ReportFailure {
 
 impl Rule for ReportFailure {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        upon(view, &self.computer, Action::Hold)
+        right_on_computer(view, &self.computer, Action::Hold)
     }
 
     fn level(&self) -> u32 {
@@ -145,17 +148,17 @@ impl Rule for ReportFailure {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        crate::bounds::hold(self.snapshot.is_none_or(|file| file.kind == FileKind::Snapshot), Field::Id)
+        crate::bounds::require(self.snapshot.is_none_or(|file| file.kind == FileKind::Snapshot), Field::Id)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = sender(case, &self.computer)?;
-        let failed = ComputerRow { failed_at: Some(case.at), ..row.clone() };
-        let left = self.snapshot.map(|file| rows::file(case.view, row.id, file)).transpose()?.flatten();
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = sender(context, &self.computer)?;
+        let failed = ComputerRow { failed_at: Some(context.at), ..row.clone() };
+        let left = self.snapshot.map(|file| rows::file(context.view, row.id, file)).transpose()?.flatten();
         let Some((file, left)) = self.snapshot.zip(left) else { return Ok(save(&row, &failed)) };
-        let mut edit = Edit::new(case.view);
+        let mut edit = Edit::new(context.view);
         edit.put(rows::file_key(row.id, file), &FileRow { flaw: Some(Flaw::Failed), ..left });
         edit.put(rows::computer_key(&row.name), &failed);
-        Ok(Done::changed(1, edit.into_changes()))
+        Ok(Effects::changed(1, edit.into_changes()))
     }
 }

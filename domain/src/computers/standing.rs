@@ -26,7 +26,7 @@ pub enum State {
 
 /// A computer's backup status, as shown to operators and managers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Standing {
+pub struct BackupStatus {
     pub state: State,
     /// When the newest snapshot arrived, complete or not.
     pub last_backup: Option<ClusterTime>,
@@ -40,7 +40,7 @@ pub struct Standing {
     pub waiting_bytes: u64,
 }
 
-impl Standing {
+impl BackupStatus {
     /// # Errors
     /// The rows cannot be read.
     pub fn of(view: &dyn View, holders: &Holders, row: &ComputerRow, now: ClusterTime) -> Result<Self, ViewFault> {

@@ -1,12 +1,12 @@
 //! Rules that grant and revoke a consent.
 
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
-use crate::bounds::{contents, hold, ids, times};
+use crate::bounds::{check_contents, check_ids, check_times, require};
 use crate::id::{ConsentId, PatientId, UnitId};
 use crate::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::time_of_day::time_of_day;
@@ -67,42 +67,46 @@ impl Rule for GrantConsent<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.consent.is_nil()])?;
+        check_ids(&[self.consent.is_nil()])?;
         let most = PURPOSES_MAX
             + [Purpose::Publication, Purpose::Privacy].iter().filter(|it| self.purposes.contains(it)).count();
-        hold((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
-        times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
-        hold(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;
-        contents(&[self.content])
+        require((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
+        check_times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
+        require(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;
+        check_contents(&[self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.consent;
-        let (patient, unit, valid_from, valid_until) = (*self.patient, *self.unit, *self.valid_from, *self.valid_until);
-        if let Some(row) = rows::consent(case.view, id)? {
+        let patient = *self.patient;
+        let unit = *self.unit;
+        let valid_from = *self.valid_from;
+        let valid_until = *self.valid_until;
+        if let Some(row) = rows::consent(context.view, id)? {
             let same = row.patient == patient
                 && row.unit == unit
                 && row.purposes == self.purposes
                 && row.valid_from == valid_from
                 && row.valid_until == valid_until;
             return match (same, row.revoked_at) {
-                (true, None) => Ok(Done::unchanged(row.version)),
+                (true, None) => Ok(Effects::unchanged(row.version)),
                 (true, Some(_)) => Err(Rejection::Revoked.into()),
-                (false, _) => Err(Rejection::Exists { what: What::Consent }.into()),
+                (false, _) => Err(Rejection::Exists { what: ObjectKind::Consent }.into()),
             };
         }
-        if directory::rows::unit(case.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
+        if directory::rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        patients::check_active(case.view, patient)?;
+        patients::check_active(context.view, patient)?;
         let purposes = self.purposes.to_vec();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
-        let step = ConsentVersionRow { at: case.at, by: case.actor.id, revokes: false, content: self.content.clone() };
+        let step =
+            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: false, content: self.content.clone() };
         let mut changes = Changes::new();
         put(&mut changes, rows::consent_key(id), &row);
         put(&mut changes, rows::consent_version_key(id, 1), &step);
         mark(&mut changes, rows::consent_by_patient_key(patient, id));
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -126,13 +130,13 @@ impl Rule for RevokeConsent<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[self.reason])
+        check_contents(&[self.reason])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.consent;
-        let row = rows::consent(case.view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
-        if !case.actor.reaches_chart_in(row.unit) {
+        let row = rows::consent(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
+        if !context.actor.reaches_chart_in(row.unit) {
             return Err(Rejection::Denied.into());
         }
         if row.revoked_at.is_some() {
@@ -142,10 +146,11 @@ impl Rule for RevokeConsent<'_> {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
         let next = row.version.saturating_add(1);
-        let step = ConsentVersionRow { at: case.at, by: case.actor.id, revokes: true, content: self.reason.clone() };
+        let step =
+            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: true, content: self.reason.clone() };
         let mut changes = Changes::new();
         put(&mut changes, rows::consent_version_key(id, next), &step);
-        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(case.at), version: next, ..row });
-        Ok(Done::changed(next, changes))
+        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(context.at), version: next, ..row });
+        Ok(Effects::changed(next, changes))
     }
 }

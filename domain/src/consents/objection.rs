@@ -4,8 +4,8 @@
 use super::rows::{self, ObjectionRow};
 use crate::id::{PatientId, UnitId};
 use crate::level::LEVEL_5;
-use crate::outcome::{Rejection, What};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::outcome::{ObjectKind, Rejection};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use crate::{directory, patients};
@@ -38,13 +38,13 @@ impl Rule for NoteObjection {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        directory::rows::unit(case.view, self.unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
-        patients::check_active(case.view, self.patient)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+        patients::check_active(context.view, self.patient)?;
         let key = rows::objection_key(self.patient);
-        if case.view.get(&key)?.is_some() {
-            return Ok(Done::unchanged(1));
+        if context.view.get(&key)?.is_some() {
+            return Ok(Effects::unchanged(1));
         }
-        Ok(Done::row(key, &ObjectionRow { at: case.at, by: case.actor.id, unit: self.unit }))
+        Ok(Effects::row(key, &ObjectionRow { at: context.at, by: context.actor.id, unit: self.unit }))
     }
 }

@@ -1,14 +1,14 @@
 //! Registering a unit, a professional and a room.
 
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
-use crate::bounds::{contents, hold, ids, is_name};
+use crate::bounds::{check_contents, check_ids, is_name, require};
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey};
 use crate::level::LEVEL_4;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -28,32 +28,32 @@ impl Rule for RegisterUnit<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.unit.is_nil(), self.key.key_id.is_nil()])?;
-        hold(is_name(self.slug), Field::Slug)?;
-        contents(&[&self.key.frame, self.content])
+        check_ids(&[self.unit.is_nil(), self.key.key_id.is_nil()])?;
+        require(is_name(self.slug), Field::Slug)?;
+        check_contents(&[&self.key.frame, self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.unit;
-        if let Some(row) = rows::unit(case.view, id)? {
-            return unchanged_if(row.slug == self.slug, What::Unit);
+        if let Some(row) = rows::unit(context.view, id)? {
+            return unchanged_if(row.slug == self.slug, ObjectKind::Unit);
         }
-        if rows::unit_by_slug(case.view, self.slug)?.is_some() {
-            return Err(Rejection::Exists { what: What::Unit }.into());
+        if rows::unit_by_slug(context.view, self.slug)?.is_some() {
+            return Err(Rejection::Exists { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(case.view, self.key)?;
+        keys::check_wrapped(context.view, self.key)?;
         let row = UnitRow {
             slug: self.slug.to_owned(),
-            registered_at: case.at,
-            registered_by: case.actor.id,
+            registered_at: context.at,
+            registered_by: context.actor.id,
             content: self.content.clone(),
             retired_at: None,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_key(id), &row);
         put(&mut changes, rows::unit_slug_key(self.slug), &id);
-        keys::add(case.view, &mut changes, KeyOwner::Unit(id), self.key)?;
-        Ok(Done::changed(1, changes))
+        keys::add(context.view, &mut changes, KeyOwner::Unit(id), self.key)?;
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -69,25 +69,26 @@ impl Rule for RegisterPractitioner<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.practitioner.is_nil()])?;
-        contents(&[self.content])
+        check_ids(&[self.practitioner.is_nil()])?;
+        check_contents(&[self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (*self.practitioner, *self.unit);
-        if let Some(row) = rows::practitioner(case.view, id)? {
-            return unchanged_if(row.unit == unit, What::Practitioner);
+        if let Some(row) = rows::practitioner(context.view, id)? {
+            return unchanged_if(row.unit == unit, ObjectKind::Practitioner);
         }
-        if rows::unit(case.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
+        if rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        let (registered_at, registered_by) = (case.at, case.actor.id);
+        let registered_at = context.at;
+        let registered_by = context.actor.id;
         let row =
             PractitionerRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::practitioner_key(id), &row);
         mark(&mut changes, rows::practitioner_by_unit_key(unit, id));
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -103,24 +104,25 @@ impl Rule for RegisterRoom<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.room.is_nil()])?;
-        contents(&[self.content])
+        check_ids(&[self.room.is_nil()])?;
+        check_contents(&[self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (*self.room, *self.unit);
-        if let Some(row) = rows::room(case.view, id)? {
-            return unchanged_if(row.unit == unit, What::Room);
+        if let Some(row) = rows::room(context.view, id)? {
+            return unchanged_if(row.unit == unit, ObjectKind::Room);
         }
-        if rows::unit(case.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
+        if rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        let (registered_at, registered_by) = (case.at, case.actor.id);
+        let registered_at = context.at;
+        let registered_by = context.actor.id;
         let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::room_key(id), &row);
         mark(&mut changes, rows::room_by_unit_key(unit, id));
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -141,11 +143,11 @@ impl Rule for SetUnitZone {
         crate::bounds::reason(&self.1)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        rows::unit(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        rows::unit(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_zone_key(self.0), &self.1);
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -153,6 +155,6 @@ fn right_in(unit: UnitId, object: Object) -> Right {
     Right { unit: Some(unit), ..Right::new(Module::Directory, Action::Create, object) }
 }
 
-fn unchanged_if(same: bool, what: What) -> Ruling {
-    if same { Ok(Done::unchanged(1)) } else { Err(Rejection::Exists { what }.into()) }
+fn unchanged_if(same: bool, what: ObjectKind) -> RuleResult {
+    if same { Ok(Effects::unchanged(1)) } else { Err(Rejection::Exists { what }.into()) }
 }

@@ -2,11 +2,11 @@
 //! them.
 
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::level::LEVEL_5;
-use crate::outcome::{Rejection, What};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::outcome::{ObjectKind, Rejection};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -48,11 +48,11 @@ impl EntryId {
 
     /// Returns the entry's kind, for use in a rejection.
     #[must_use]
-    pub const fn what(self) -> What {
+    pub const fn what(self) -> ObjectKind {
         match self {
-            Self::Unit(_) => What::Unit,
-            Self::Practitioner(_) => What::Practitioner,
-            Self::Room(_) => What::Room,
+            Self::Unit(_) => ObjectKind::Unit,
+            Self::Practitioner(_) => ObjectKind::Practitioner,
+            Self::Room(_) => ObjectKind::Room,
         }
     }
 
@@ -69,20 +69,20 @@ impl EntryId {
     }
 
     /// Replaces the content and the retirement time. An entry never changes its unit.
-    pub(crate) fn write(self, view: &dyn View, Entry { content, retired_at, .. }: Entry) -> Ruling {
+    pub(crate) fn write(self, view: &dyn View, Entry { content, retired_at, .. }: Entry) -> RuleResult {
         let unknown = Rejection::Unknown { what: self.what() };
         Ok(match self {
             Self::Unit(id) => {
                 let row = rows::unit(view, id)?.ok_or(unknown)?;
-                Done::row(rows::unit_key(id), &UnitRow { content, retired_at, ..row })
+                Effects::row(rows::unit_key(id), &UnitRow { content, retired_at, ..row })
             }
             Self::Practitioner(id) => {
                 let row = rows::practitioner(view, id)?.ok_or(unknown)?;
-                Done::row(rows::practitioner_key(id), &PractitionerRow { content, retired_at, ..row })
+                Effects::row(rows::practitioner_key(id), &PractitionerRow { content, retired_at, ..row })
             }
             Self::Room(id) => {
                 let row = rows::room(view, id)?.ok_or(unknown)?;
-                Done::row(rows::room_key(id), &RoomRow { content, retired_at, ..row })
+                Effects::row(rows::room_key(id), &RoomRow { content, retired_at, ..row })
             }
         })
     }
@@ -117,15 +117,15 @@ impl Rule for Rename {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[&self.content])
+        check_contents(&[&self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let entry = self.entry.read(case.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
         // If the name is already the requested one, the node sends the stored ciphertext unchanged.
         if entry.content == self.content {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
-        self.entry.write(case.view, Entry { content: self.content.clone(), ..entry })
+        self.entry.write(context.view, Entry { content: self.content.clone(), ..entry })
     }
 }

@@ -12,7 +12,7 @@
 //! A unit's slug is public (it appears in certificates), and is the only text in these keys.
 
 use crate::id::{ActorId, PractitionerId, RoomId, UnitId};
-use crate::row::{Found, KeyRange, PAGE_ROWS_MAX, Prefix, by_id, decode, key, last_id, prefix, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, by_id, decode, key, last_id, prefix, read};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
@@ -170,7 +170,7 @@ impl UnitIndexedTable {
         of: Option<UnitId>,
         after: Option<[u8; 16]>,
         limit: usize,
-    ) -> Result<Found, ViewFault> {
+    ) -> Result<RowsWithIds, ViewFault> {
         let Some(unit) = of else { return by_id(view, self.rows, after, limit) };
         let mut range = KeyRange::with_start(key(self.marks, &[unit.as_bytes()]));
         if let Some(after) = after {

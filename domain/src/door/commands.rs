@@ -1,7 +1,7 @@
 //! Commands that open and close the gateway, renew its certificate, and maintain the list of known browsers.
 
-use super::rows::{self, BROWSERS_MAX, Browser, BrowserStatus, Door, VISITS_MAX, Visit};
-use crate::bounds::{contents, hold, reason};
+use super::rows::{self, BROWSERS_MAX, Browser, BrowserStatus, Door, GatewayUse, VISITS_MAX};
+use crate::bounds::{check_contents, reason, require};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
 use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
@@ -9,7 +9,7 @@ use crate::lock::rows::order_of;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Role, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::time_of_day::time_of_day;
@@ -33,24 +33,24 @@ impl Rule for Door {
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_line = |text: &&String| text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control);
         let texts = [&self.name, &self.account, &self.thumbprint, &self.caa_record];
-        hold(!self.name.is_empty() && texts.iter().all(is_line), Field::Content)?;
-        contents(&[&self.secrets])
+        require(!self.name.is_empty() && texts.iter().all(is_line), Field::Content)?;
+        check_contents(&[&self.secrets])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let former = rows::door(case.view)?.filter(|former| former.is_open);
+        let former = rows::door(context.view)?.filter(|former| former.is_open);
         if self.is_open && former.as_ref().is_none_or(|former| (&former.name, former.ports) != (&self.name, self.ports))
         {
-            announce(case, &mut changes, Sensitive::DoorOpened)?;
+            announce(context, &mut changes, Sensitive::DoorOpened)?;
         } else if !self.is_open && former.is_some() {
-            announce(case, &mut changes, Sensitive::DoorClosed)?;
-            for browser in rows::browsers(case.view)? {
+            announce(context, &mut changes, Sensitive::DoorClosed)?;
+            for browser in rows::browsers(context.view)? {
                 delete(&mut changes, rows::browser_key(&browser.id));
             }
         }
         put(&mut changes, rows::door_key(), self);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -73,7 +73,7 @@ pub struct RenewDoor {
 
 impl Rule for RenewDoor {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(of_a_node())
+        Ok(node_right())
     }
 
     fn level(&self) -> u32 {
@@ -82,18 +82,18 @@ impl Rule for RenewDoor {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.thumbprint.as_deref().map_or(Ok(()), reason)?;
-        contents(&[&self.secrets])
+        check_contents(&[&self.secrets])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let door = rows::door(case.view)?.filter(|door| digest::of_bytes(&door.secrets.0) == self.seen.0);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let door = rows::door(context.view)?.filter(|door| digest::of_bytes(&door.secrets.0) == self.seen.0);
         let renewed = door.map(|door| Door {
             validity: Some(self.validity),
             secrets: self.secrets.clone(),
             thumbprint: self.thumbprint.clone().unwrap_or(door.thumbprint),
             ..door
         });
-        Ok(renewed.map_or(Done::unchanged(1), |door| Done::row(rows::door_key(), &door)))
+        Ok(renewed.map_or(Effects::unchanged(1), |door| Effects::row(rows::door_key(), &door)))
     }
 }
 
@@ -123,7 +123,7 @@ impl NoteBrowser {
 
 impl Rule for NoteBrowser {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(of_a_node())
+        Ok(node_right())
     }
 
     fn level(&self) -> u32 {
@@ -134,27 +134,28 @@ impl Rule for NoteBrowser {
         reason(&self.kind)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        if rows::door(case.view)?.is_some_and(|door| door.is_open) {
-            let now = time_of_day(case.view, case.at)?;
-            let known = rows::browser(case.view, &self.id)?;
+        if rows::door(context.view)?.is_some_and(|door| door.is_open) {
+            let now = time_of_day(context.view, context.at)?;
+            let known = rows::browser(context.view, &self.id)?;
             let used_door_at = known.as_ref().and_then(|known| known.used_door_at);
             let former = known.and_then(|known| known.people).unwrap_or_default();
             let others = former.into_iter().filter(|other| Some(*other) != self.person);
             let people = Vec::from_iter(self.person.into_iter().chain(others).take(rows::PEOPLE_OF_BROWSER_MAX));
             let people = (!people.is_empty()).then_some(people);
-            let others = rows::browsers(case.view)?.into_iter().filter(|other| other.id != self.id);
+            let others = rows::browsers(context.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
             for gone in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at))) {
                 delete(&mut changes, rows::browser_key(&gone.id));
             }
-            let (id, kind) = (self.id, self.kind.clone());
+            let id = self.id;
+            let kind = self.kind.clone();
             let browser =
-                Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, confirmed: None, people };
+                Browser { id, node: context.via, kind, signed_in_at: now, used_door_at, confirmed: None, people };
             put(&mut changes, rows::browser_key(&id), &browser);
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -183,7 +184,7 @@ pub struct NoteDoorUse {
 
 impl Rule for NoteDoorUse {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(of_a_node())
+        Ok(node_right())
     }
 
     fn level(&self) -> u32 {
@@ -194,26 +195,27 @@ impl Rule for NoteDoorUse {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let now = time_of_day(context.view, context.at)?;
+        let mut changes = Changes::new();
         // Check again, because the node decided from its own rows, which may lack a removal.
-        let browser = rows::browser(case.view, &self.browser)?.ok_or(Rejection::Denied)?;
-        if browser.standing(case.view, now)? != BrowserStatus::Good {
+        let browser = rows::browser(context.view, &self.browser)?.ok_or(Rejection::Denied)?;
+        if browser.standing(context.view, now)? != BrowserStatus::Good {
             return Err(Rejection::Denied.into());
         }
         if self.is_first {
-            announce(case, &mut changes, Sensitive::DoorUsed)?;
+            announce(context, &mut changes, Sensitive::DoorUsed)?;
         }
         let seen = Browser { people: None, ..browser.clone() };
-        let mut visit = Visit { browser: seen, person: self.person, first_at: now, last_at: now };
-        if let Some(begun) = read::<Visit>(case.view, &visit.key())? {
-            visit = Visit { last_at: now.max(begun.last_at), ..begun };
-        } else if let Some(oldest) = rows::visits(case.view)?.iter().nth_back(VISITS_MAX - 1) {
+        let mut visit = GatewayUse { browser: seen, person: self.person, first_at: now, last_at: now };
+        if let Some(begun) = read::<GatewayUse>(context.view, &visit.key())? {
+            visit = GatewayUse { last_at: now.max(begun.last_at), ..begun };
+        } else if let Some(oldest) = rows::visits(context.view)?.iter().nth_back(VISITS_MAX - 1) {
             delete(&mut changes, oldest.key());
         }
         put(&mut changes, visit.key(), &visit);
         put(&mut changes, rows::browser_key(&self.browser), &Browser { used_door_at: Some(now), ..browser });
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -238,34 +240,35 @@ impl Rule for JudgeBrowsers {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.browsers.len() <= BROWSERS_MAX, Field::Tokens)
+        require(self.browsers.len() <= BROWSERS_MAX, Field::Tokens)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_is_manager(case)?;
-        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_is_manager(context)?;
+        let now = time_of_day(context.view, context.at)?;
+        let mut changes = Changes::new();
         for id in &self.browsers {
-            let Some(browser) = rows::browser(case.view, id)? else { continue };
+            let Some(browser) = rows::browser(context.view, id)? else { continue };
             if !self.keeps {
                 delete(&mut changes, rows::browser_key(id));
-            } else if browser.standing(case.view, now)? == BrowserStatus::Suspended {
+            } else if browser.standing(context.view, now)? == BrowserStatus::Suspended {
                 put(
                     &mut changes,
                     rows::browser_key(id),
-                    &Browser { confirmed: Some(order_of(case.view, browser.node)?), ..browser },
+                    &Browser { confirmed: Some(order_of(context.view, browser.node)?), ..browser },
                 );
             }
         }
-        Ok(if changes.is_empty() { Done::unchanged(0) } else { Done::changed(0, changes) })
+        Ok(if changes.is_empty() { Effects::unchanged(0) } else { Effects::changed(0, changes) })
     }
 }
 
 /// Requires a manager who is signed in. The role alone is not enough, because an operator can issue a manager's certificate.
-pub(super) fn check_is_manager(case: &Case<'_>) -> Result<(), Rejection> {
-    let is_signed_in = case.actor.through.is_some_and(|through| !through.is_asserted);
-    if case.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }
+pub(super) fn check_is_manager(context: &RuleContext<'_>) -> Result<(), Rejection> {
+    let is_signed_in = context.actor.through.is_some_and(|through| !through.is_asserted);
+    if context.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }
 }
 
-pub(super) fn of_a_node() -> Right {
+pub(super) fn node_right() -> Right {
     Right::new(Module::Cluster, Action::ChangeState, Object::Cluster)
 }

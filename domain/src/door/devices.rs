@@ -3,14 +3,14 @@
 //! A [`super::Browser`] exists only once its service worker has reached the gateway. A *device* is identified by a cookie, so the
 //! cluster also knows the browsers that never get that far. A device grants no access.
 
-use super::commands::{browser_to_evict, check_is_manager, of_a_node};
+use super::commands::{browser_to_evict, check_is_manager, node_right};
 use super::rows::{self, BROWSERS_MAX, BrowserStatus, DAY_MS};
 use crate::bounds::reason;
 use crate::id::{ActorId, NodeId};
 use crate::level::LEVEL_7;
 use crate::outcome::Rejection;
 use crate::row::{KeyRange, all, delete, key, prefix, put, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::time_of_day::time_of_day;
@@ -67,12 +67,12 @@ pub struct NoteDevice {
     pub person: ActorId,
     /// `None` if the device has no service worker, or the worker cannot reach the gateway.
     #[n(3)]
-    pub reach: Option<Reach>,
+    pub reach: Option<GatewayEvidence>,
 }
 
 /// Evidence that a device's service worker has reached the gateway.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Reach {
+pub struct GatewayEvidence {
     /// The id of the `Browser` row that belongs to the service worker.
     #[n(0)]
     pub browser: Tag,
@@ -121,7 +121,7 @@ impl Device {
 
 impl Rule for NoteDevice {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(of_a_node())
+        Ok(node_right())
     }
 
     fn level(&self) -> u32 {
@@ -132,15 +132,16 @@ impl Rule for NoteDevice {
         reason(&self.kind)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
-        let known = device(case.view, &self.id)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let now = time_of_day(context.view, context.at)?;
+        let mut changes = Changes::new();
+        let known = device(context.view, &self.id)?;
         if known.is_none() {
             let (old, kept): (Vec<_>, Vec<_>) =
-                devices(case.view)?.into_iter().partition(|other| other.idle_ms(now) > KEPT_MS);
+                devices(context.view)?.into_iter().partition(|other| other.idle_ms(now) > KEPT_MS);
             // After the web app's address changes, the same browser gets a new cookie, so its old row is deleted.
             let former = kept.iter().find(|other| {
-                (other.node, other.last.person, &other.last.kind) == (case.via, self.person, &self.kind)
+                (other.node, other.last.person, &other.last.kind) == (context.via, self.person, &self.kind)
                     && other.last.reach.is_some_and(|reach| reach.door_mark == VOID)
             });
             for gone in old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at))) {
@@ -148,9 +149,9 @@ impl Rule for NoteDevice {
             }
         }
         let (days, is_excused) = known.map_or((0, false), |known| (known.days_at(now), known.is_excused));
-        let row = Device { last: self.clone(), node: case.via, used_at: now, days: days | 1, is_excused };
+        let row = Device { last: self.clone(), node: context.via, used_at: now, days: days | 1, is_excused };
         put(&mut changes, device_key(&self.id), &row);
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -160,7 +161,7 @@ pub struct NotePageMark(#[n(0)] pub u64);
 
 impl Rule for NotePageMark {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(of_a_node())
+        Ok(node_right())
     }
 
     fn level(&self) -> u32 {
@@ -171,13 +172,14 @@ impl Rule for NotePageMark {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        for mut device in devices(case.view)?.into_iter().filter(|device| device.predates(case.via, self.0)) {
-            device.last.reach = device.last.reach.map(|reach| Reach { door_mark: VOID, page_mark: self.0, ..reach });
+        for mut device in devices(context.view)?.into_iter().filter(|device| device.predates(context.via, self.0)) {
+            device.last.reach =
+                device.last.reach.map(|reach| GatewayEvidence { door_mark: VOID, page_mark: self.0, ..reach });
             put(&mut changes, device_key(&device.last.id), &device);
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -205,10 +207,10 @@ impl Rule for ExcuseDevice {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_is_manager(case)?;
-        let row = device(case.view, &self.id)?.map(|known| Device { is_excused: self.is_excused, ..known });
-        Ok(row.map_or(Done::unchanged(0), |row| Done::row(device_key(&self.id), &row)))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_is_manager(context)?;
+        let row = device(context.view, &self.id)?.map(|known| Device { is_excused: self.is_excused, ..known });
+        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(device_key(&self.id), &row)))
     }
 }
 

@@ -106,7 +106,7 @@ pub struct Browser {
 /// One person's use of the gateway with one browser on one day. The row outlasts the browser and the gateway, because after a
 /// theft a manager revokes the browsers before the data protection officer asks who connected.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Visit {
+pub struct GatewayUse {
     /// The browser's row as it was before the day's first use.
     #[n(0)]
     pub browser: Browser,
@@ -121,7 +121,7 @@ pub struct Visit {
     pub last_at: ClusterTime,
 }
 
-impl Visit {
+impl GatewayUse {
     pub(super) fn key(&self) -> Vec<u8> {
         let person = self.person.as_ref().map_or(&[][..], |id| id.as_bytes());
         key(prefix::DOOR_VISIT, &[&(self.first_at.millis() / DAY_MS).to_be_bytes(), &self.browser.id.0, person])
@@ -187,6 +187,6 @@ pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
 }
 
 /// Returns all stored visits, oldest day first.
-pub fn visits(view: &dyn View) -> Result<Vec<Visit>, ViewFault> {
+pub fn visits(view: &dyn View) -> Result<Vec<GatewayUse>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::DOOR_VISIT, &[])), Order::Ascending, VISITS_MAX)
 }

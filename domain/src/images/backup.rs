@@ -3,16 +3,16 @@
 
 use super::limits::check_placement;
 use super::manifest::{ChunkEntry, MediaType, PART_CHUNKS_MAX};
-use super::placement::Books;
+use super::placement::StoreAccounting;
 use super::receipts::{Receipt, put_receipts};
 use super::rows::{self, PartOf, UploadRow, UploadState};
 use super::upload::put_part;
-use crate::bounds::{hold, ids};
+use crate::bounds::{check_ids, require};
 use crate::id::{ImageId, NodeId, UnitId, UploadId};
 use crate::members;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, prefix};
-use crate::rule::{Case, Stop};
+use crate::rule::{RuleContext, RuleError};
 use crate::terms::Sealed;
 use crate::view::{Changes, ViewFault};
 use minicbor::{Decode, Encode};
@@ -37,22 +37,28 @@ pub struct BackupUpload {
 
 impl BackupUpload {
     pub(crate) fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.upload.is_nil()])?;
-        hold(self.chunks.len() <= PART_CHUNKS_MAX, Field::Chunks)?;
-        hold((self.receipt.upload, self.receipt.part) == (self.upload, 0), Field::Receipts)?;
+        check_ids(&[self.upload.is_nil()])?;
+        require(self.chunks.len() <= PART_CHUNKS_MAX, Field::Chunks)?;
+        require((self.receipt.upload, self.receipt.part) == (self.upload, 0), Field::Receipts)?;
         check_placement(&self.placement)
     }
 }
 
 /// Returns the rows of the upload, already committed.
-pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, bytes: u64) -> Result<Changes, Stop> {
-    let (id, mut edit) = (new.upload, Edit::new(case.view));
-    if rows::upload(case.view, id)?.is_some() {
-        return Err(Rejection::Exists { what: What::Upload }.into());
+pub(crate) fn store_backup(
+    context: &RuleContext<'_>,
+    new: &BackupUpload,
+    unit: UnitId,
+    bytes: u64,
+) -> Result<Changes, RuleError> {
+    let id = new.upload;
+    let mut edit = Edit::new(context.view);
+    if rows::upload(context.view, id)?.is_some() {
+        return Err(Rejection::Exists { what: ObjectKind::Upload }.into());
     }
     let placement: BTreeSet<NodeId> = new.placement.iter().copied().collect();
     for node in &placement {
-        members::rows::live_store(case.view, *node)?.ok_or(Rejection::Unknown { what: What::Store })?;
+        members::rows::live_store(context.view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
     }
     let mut row = UploadRow {
         // No image exists. This id only serves to spread the placement over nodes.
@@ -64,27 +70,28 @@ pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, by
         kind: String::new(),
         media_type: MediaType::Backup,
         bytes,
-        taken_at: case.at,
+        taken_at: context.at,
         content: Sealed::default(),
         placement: placement.into_iter().collect(),
-        opened_at: case.at,
-        opened_by: case.actor.id,
-        lease_until: case.at,
+        opened_at: context.at,
+        opened_by: context.actor.id,
+        lease_until: context.at,
         state: UploadState::Open,
     };
     edit.put(rows::upload_key(id), &row);
-    edit.write(put_part(&Case { view: &edit, ..*case }, id, 0, &new.chunks)?.changes);
-    edit.write(put_receipts(&Case { view: &edit, ..*case }, &[new.receipt])?.changes);
+    edit.write(put_part(&RuleContext { view: &edit, ..*context }, id, 0, &new.chunks)?.changes);
+    edit.write(put_receipts(&RuleContext { view: &edit, ..*context }, &[new.receipt])?.changes);
 
     let of = PartOf { upload: id, part: 0 };
     let part = rows::part(&edit, of)?.ok_or(ViewFault::Row { prefix: prefix::PART.byte() })?;
-    let (mut books, mut changes) = (Books::new(&edit), Changes::new());
+    let mut books = StoreAccounting::new(&edit);
+    let mut changes = Changes::new();
     for node in &row.placement {
-        books.expect(&mut changes, *node, case.at, of, &part)?;
+        books.expect(&mut changes, *node, context.at, of, &part)?;
     }
     books.write(&mut changes);
     edit.write(changes);
-    row.state = UploadState::Committed(case.at);
+    row.state = UploadState::Committed(context.at);
     edit.put(rows::upload_key(id), &row);
     Ok(edit.into_changes())
 }

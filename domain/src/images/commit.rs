@@ -3,19 +3,19 @@
 use super::consent::check_consent;
 use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_content};
 use super::manifest::{ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, part_count};
-use super::placement::Books;
+use super::placement::StoreAccounting;
 use super::receipts::{Receipt, put_receipts};
 use super::rights::right_on_upload;
 use super::rows::{self, ImageRow, PartOf, PartRow, UploadRow, UploadState};
-use super::shelf::Shelf;
+use super::shelf::FileCategory;
 use super::status;
 use super::upload::{check_patient, put_part};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::{ImageId, UploadId};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::Action;
 use crate::view::{Changes, Overlay, View, ViewFault};
@@ -35,59 +35,60 @@ impl Rule for CommitUpload<'_> {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let chunks: usize = self.parts.iter().map(|part| part.chunks.len()).sum();
-        hold(self.parts.len() <= PARTS_MAX && chunks <= PART_CHUNKS_MAX, Field::Chunks)?;
-        hold(self.receipts.len() <= RECEIPTS_MAX, Field::Receipts)?;
+        require(self.parts.len() <= PARTS_MAX && chunks <= PART_CHUNKS_MAX, Field::Chunks)?;
+        require(self.receipts.len() <= RECEIPTS_MAX, Field::Receipts)?;
         self.found.as_ref().map_or(Ok(()), check_content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (id, receipts) = (*self.upload, self.receipts);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let receipts = self.receipts;
         if receipts.iter().any(|receipt| receipt.upload != id) {
             return Err(Rejection::Invalid { field: Field::Receipts }.into());
         }
-        let row = rows::upload(case.view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if matches!(row.state, UploadState::Committed(_)) {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
-        let mut before = Overlay::new(case.view);
+        let mut before = Overlay::new(context.view);
         for ManifestPart { part, chunks } in self.parts {
-            let done = put_part(&Case { view: &before, ..*case }, id, *part, chunks)?;
-            before.write(done.changes);
+            let effects = put_part(&RuleContext { view: &before, ..*context }, id, *part, chunks)?;
+            before.write(effects.changes);
         }
         if !receipts.is_empty() {
-            let done = put_receipts(&Case { view: &before, ..*case }, receipts)?;
-            before.write(done.changes);
+            let effects = put_receipts(&RuleContext { view: &before, ..*context }, receipts)?;
+            before.write(effects.changes);
         }
-        let done = commit(&Case { view: &before, ..*case }, id, row, self.found.as_ref())?;
+        let effects = commit(&RuleContext { view: &before, ..*context }, id, row, self.found.as_ref())?;
         let mut changes = before.into_changes();
-        changes.extend(done.changes);
-        Ok(Done { changes, ..done })
+        changes.extend(effects.changes);
+        Ok(Effects { changes, ..effects })
     }
 }
 
 /// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
 /// part exists and has receipts from current stores on [`SITES_MIN`] sites.
-fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>) -> Ruling {
-    let view = case.view;
+fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>) -> RuleResult {
+    let view = context.view;
     if row.state != UploadState::Open {
         return Err(Rejection::UploadClosed.into());
     }
-    if case.at >= row.lease_until {
+    if context.at >= row.lease_until {
         return Err(Rejection::LeaseOver.into());
     }
     check_patient(view, row.patient)?;
-    check_consent(view, case.at, row.shelf(), (row.patient, row.consent))?;
+    check_consent(view, context.at, row.shelf(), (row.patient, row.consent))?;
 
     let mut changes = Changes::new();
-    let mut books = Books::new(view);
-    let mut take = |part: u32, held: &PartRow| -> Result<(), Stop> {
+    let mut books = StoreAccounting::new(view);
+    let mut take = |part: u32, held: &PartRow| -> Result<(), RuleError> {
         let of = PartOf { upload: id, part };
         let copies = status::copies_of_part(view, of, held)?;
         if copies.sites < SITES_MIN && !planted(Bug::OneSiteEnough) {
             return Err(Rejection::TooFewSites { part, sites: copies.sites }.into());
         }
         for node in &row.placement {
-            books.expect(&mut changes, *node, case.at, of, held)?;
+            books.expect(&mut changes, *node, context.at, of, held)?;
         }
         Ok(())
     };
@@ -105,7 +106,8 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     head.open_uploads = head.open_uploads.saturating_sub(1);
     head.images = head.images.saturating_add(1);
     head.image_bytes = head.image_bytes.saturating_add(row.bytes);
-    let image = ImageRow { thumbnail: thumbnail.is_some(), found: found.cloned(), ..ImageRow::of(id, &row, case.at) };
+    let image =
+        ImageRow { thumbnail: thumbnail.is_some(), found: found.cloned(), ..ImageRow::of(id, &row, context.at) };
     put(&mut changes, rows::images_head_key(), &head);
     put(&mut changes, rows::image_key(row.image), &image);
     list(&mut changes, row.image, &image);
@@ -113,15 +115,15 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     if let Some(patient) = row.patient {
         delete(&mut changes, rows::upload_by_patient_key(patient, id));
     }
-    let state = UploadState::Committed(case.at);
+    let state = UploadState::Committed(context.at);
     put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
-    Ok(Done::changed(1, changes))
+    Ok(Effects::changed(1, changes))
 }
 
 /// Adds a file to the indexes of its patient or unit.
 pub(super) fn list(changes: &mut Changes, id: ImageId, row: &ImageRow) {
     match row.patient {
-        Some(patient) if row.shelf() == Shelf::Images => {
+        Some(patient) if row.shelf() == FileCategory::Images => {
             mark(changes, rows::image_by_patient_key(patient, row.taken_at, id));
             mark(changes, rows::image_by_unit_key(row.unit, row.committed_at, id));
         }

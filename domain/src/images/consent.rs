@@ -11,14 +11,14 @@
 //! import revoked blocks no imported image, because the patient did not revoke it.
 
 use super::rows::ImageRow;
-use super::shelf::Shelf;
+use super::shelf::FileCategory;
 use crate::consents::covers_now;
 use crate::consents::rows::{ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_undone};
 use crate::id::{ConsentId, PatientId};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::patients::rows::same_person;
 use crate::row::PAGE_ROWS_MAX;
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
@@ -26,19 +26,19 @@ use crate::view::{View, ViewFault};
 pub(super) fn check_consent(
     view: &dyn View,
     at: ClusterTime,
-    shelf: Shelf,
+    category: FileCategory,
     (patient, named): (Option<PatientId>, Option<ConsentId>),
-) -> Result<(), Stop> {
+) -> Result<(), RuleError> {
     let Some(patient) = patient else { return Ok(()) };
     let Some(id) = named else {
-        let is_refused = shelf == Shelf::Images && needs_consent(view, patient)?;
+        let is_refused = category == FileCategory::Images && needs_consent(view, patient)?;
         return if is_refused { Err(Rejection::NotCovered.into()) } else { Ok(()) };
     };
-    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
+    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
     if !same_person(view, patient)?.contains(&row.patient) {
         return Err(Rejection::NotCovered.into());
     }
-    if shelf != Shelf::Images {
+    if category != FileCategory::Images {
         // A consent form proves what was signed, even after the consent has ended.
         return Ok(());
     }
@@ -60,7 +60,7 @@ pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<
     if image.withdrawal.is_some() {
         return Ok(Some(Rejection::FileWithdrawn));
     }
-    let (Shelf::Images, Some(patient)) = (image.shelf(), image.patient) else { return Ok(None) };
+    let (FileCategory::Images, Some(patient)) = (image.shelf(), image.patient) else { return Ok(None) };
     let is_revoked = |row: &ConsentRow| row.revoked_at.is_some_and(|revoked| revoked <= at);
     let is_closed = match image.consent {
         Some(linked) => consent(view, linked)?.is_none_or(|row| is_revoked(&row)),

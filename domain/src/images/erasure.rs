@@ -1,7 +1,7 @@
 //! Deletes the files of an erased patient, and files dropped from a restic repository. Each upload is closed, and `gc` then
 //! creates tombstones for its chunks.
 
-use super::placement::Books;
+use super::placement::StoreAccounting;
 use super::rows::{self, ImageRow, ImagesHead, PartOf, UploadRow, UploadState};
 use super::upload::close;
 use crate::id::{ImageId, UploadId};
@@ -28,7 +28,8 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
     let Some(upload @ UploadRow { state: UploadState::Committed(at), .. }) = rows::upload(view, id)? else {
         return Err(ViewFault::Row { prefix: prefix::UPLOAD.byte() });
     };
-    let (mut books, mut changes) = (Books::new(view), Changes::new());
+    let mut books = StoreAccounting::new(view);
+    let mut changes = Changes::new();
     for (part, _) in rows::parts(view, id, None, PAGE_ROWS_MAX)? {
         for node in &upload.placement {
             books.forget(&mut changes, *node, at, PartOf { upload: id, part })?;
@@ -43,7 +44,8 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
 /// Ends an upload that is still open.
 pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> Result<Changes, ViewFault> {
     debug_assert_eq!(row.state, UploadState::Open);
-    let (mut head, mut changes) = (rows::images_head(view)?, Changes::new());
+    let mut head = rows::images_head(view)?;
+    let mut changes = Changes::new();
     close(view, id, row, &mut head, &mut changes)?;
     put(&mut changes, rows::images_head_key(), &head);
     Ok(changes)

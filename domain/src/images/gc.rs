@@ -6,13 +6,13 @@
 use super::manifest::PART_CHUNKS_MAX;
 use super::rights::right_on_upload;
 use super::rows::{self, ImagesHead, PartOf, StoreRef, TombstoneRow, UploadState};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::{ChunkId, NodeId, PatientId, UploadId};
 use crate::members::rows::{store, stores};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{PAGE_ROWS_MAX, delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -57,16 +57,16 @@ struct TombstoneBatch {
 }
 
 impl TombstoneBatch {
-    fn new(case: &Case<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
-        let mut head = rows::images_head(case.view)?;
+    fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
+        let mut head = rows::images_head(context.view)?;
         head.epoch = head.epoch.saturating_add(1);
-        let stores = stores(case.view, None, PAGE_ROWS_MAX)?;
+        let stores = stores(context.view, None, PAGE_ROWS_MAX)?;
         let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
         let waiting = live.map(|(node, row)| StoreRef { node, incarnation: row.incarnation }).collect();
-        Ok(Self { at: case.at, patient, waiting, head, changes: Changes::new() })
+        Ok(Self { at: context.at, patient, waiting, head, changes: Changes::new() })
     }
 
-    fn bury(&mut self, chunk: ChunkId, before: Option<&TombstoneRow>) {
+    fn put_tombstone(&mut self, chunk: ChunkId, before: Option<&TombstoneRow>) {
         if before.is_none() {
             self.head.tombstones = self.head.tombstones.saturating_add(1);
         }
@@ -75,9 +75,9 @@ impl TombstoneBatch {
         put(&mut self.changes, rows::tombstone_key(chunk), &row);
     }
 
-    fn done(mut self) -> Done {
+    fn into_effects(mut self) -> Effects {
         put(&mut self.changes, rows::images_head_key(), &self.head);
-        Done::changed(0, self.changes)
+        Effects::changed(0, self.changes)
     }
 }
 
@@ -96,35 +96,35 @@ impl Rule for DropPart<'_> {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.upload;
-        let view = case.view;
-        let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+        let view = context.view;
+        let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if row.state != UploadState::Closed || rows::is_uploading(view, row.patient)? {
             return Err(Rejection::StillInUse.into());
         }
         let of = PartOf { upload: id, part: *self.part };
-        let held = rows::part(view, of)?.ok_or(Rejection::Unknown { what: What::Part })?;
-        let mut burial = TombstoneBatch::new(case, row.patient)?;
+        let held = rows::part(view, of)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
+        let mut batch = TombstoneBatch::new(context, row.patient)?;
         let chunks: BTreeSet<ChunkId> = held.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
-            delete(&mut burial.changes, rows::chunk_key(chunk, of));
+            delete(&mut batch.changes, rows::chunk_key(chunk, of));
             // Two references are fetched, because one may be this part itself.
             let named_by = rows::parts_of_chunk(view, chunk, None, 2)?;
             if named_by.iter().all(|(other, _)| *other == of) {
                 // This part still referenced the chunk, so the chunk has no earlier tombstone.
-                burial.bury(chunk, None);
+                batch.put_tombstone(chunk, None);
             }
         }
         for (node, _) in rows::receipts(view, of)? {
-            delete(&mut burial.changes, rows::receipt_key(of, node));
+            delete(&mut batch.changes, rows::receipt_key(of, node));
         }
-        delete(&mut burial.changes, rows::part_key(of));
+        delete(&mut batch.changes, rows::part_key(of));
         if rows::parts(view, id, None, 2)?.iter().all(|(other, _)| other == self.part) {
-            delete(&mut burial.changes, rows::upload_key(id));
-            delete(&mut burial.changes, rows::upload_closed_key(id));
+            delete(&mut batch.changes, rows::upload_key(id));
+            delete(&mut batch.changes, rows::upload_closed_key(id));
         }
-        Ok(burial.done())
+        Ok(batch.into_effects())
     }
 }
 
@@ -144,17 +144,17 @@ impl Rule for PutTombstones<'_> {
         check_count(self.chunks)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_sender(case, *self.node)?;
-        let mut burial = TombstoneBatch::new(case, None)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_sender(context, *self.node)?;
+        let mut batch = TombstoneBatch::new(context, None)?;
         let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|of| (of.chunk, of.epoch)).collect();
         for (chunk, seen) in distinct {
-            let before = rows::tombstone(case.view, chunk)?;
-            if before.as_ref().map_or(0, |row| row.epoch) == seen && !rows::is_named(case.view, chunk)? {
-                burial.bury(chunk, before.as_ref());
+            let before = rows::tombstone(context.view, chunk)?;
+            if before.as_ref().map_or(0, |row| row.epoch) == seen && !rows::is_named(context.view, chunk)? {
+                batch.put_tombstone(chunk, before.as_ref());
             }
         }
-        Ok(if burial.changes.is_empty() { Done::unchanged(0) } else { burial.done() })
+        Ok(if batch.changes.is_empty() { Effects::unchanged(0) } else { batch.into_effects() })
     }
 }
 
@@ -173,19 +173,21 @@ impl Rule for FinishGc<'_> {
         check_count(self.chunks)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let node = *self.node;
-        check_sender(case, node)?;
-        let stores: BTreeMap<NodeId, _> = stores(case.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
+        check_sender(context, node)?;
+        let stores: BTreeMap<NodeId, _> = stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
         let waits = |of: &StoreRef| {
             let current = stores.get(&of.node).filter(|row| row.retired_at.is_none());
             of.node != node && current.is_some_and(|row| row.incarnation == of.incarnation)
         };
-        let mut head = rows::images_head(case.view)?;
+        let mut head = rows::images_head(context.view)?;
         let mut changes = Changes::new();
         let distinct: BTreeSet<ChunkEpoch> = self.chunks.iter().copied().collect();
         for ChunkEpoch { chunk, epoch } in distinct {
-            let Some(mut row) = rows::tombstone(case.view, chunk)?.filter(|row| row.epoch == epoch) else { continue };
+            let Some(mut row) = rows::tombstone(context.view, chunk)?.filter(|row| row.epoch == epoch) else {
+                continue;
+            };
             let before = row.waiting.len();
             row.waiting.retain(waits);
             if row.waiting.is_empty() {
@@ -197,10 +199,10 @@ impl Rule for FinishGc<'_> {
             }
         }
         if changes.is_empty() {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         put(&mut changes, rows::images_head_key(), &head);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -209,13 +211,13 @@ fn right_of_node(node: NodeId) -> Right {
 }
 
 fn check_count(chunks: &[ChunkEpoch]) -> Result<(), Rejection> {
-    hold((1..=PART_CHUNKS_MAX).contains(&chunks.len()), Field::Chunks)
+    require((1..=PART_CHUNKS_MAX).contains(&chunks.len()), Field::Chunks)
 }
 
-fn check_sender(case: &Case<'_>, node: NodeId) -> Result<(), Stop> {
-    if node != case.via {
+fn check_sender(context: &RuleContext<'_>, node: NodeId) -> Result<(), RuleError> {
+    if node != context.via {
         return Err(Rejection::Invalid { field: Field::Node }.into());
     }
-    store(case.view, node)?.ok_or(Rejection::Unknown { what: What::Store })?;
+    store(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
     Ok(())
 }

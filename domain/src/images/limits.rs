@@ -1,6 +1,6 @@
 //! Limits for uploads and images.
 
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::NodeId;
 use crate::outcome::{Field, Rejection};
 use crate::terms::Sealed;
@@ -28,14 +28,14 @@ pub const IMAGE_CONTENT_BYTES_MAX: usize = 4 * 1024;
 pub(super) const EXPIRED_MAX: usize = 32;
 
 pub(super) fn check_content(content: &Sealed) -> Result<(), Rejection> {
-    hold(content.0.len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
+    require(content.0.len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
 }
 
 /// Checks only the list's length. The rule removes duplicates, and checks that the nodes span enough sites.
 pub(super) fn check_placement(nodes: &[NodeId]) -> Result<(), Rejection> {
-    hold((1..=PLACEMENT_NODES_MAX).contains(&nodes.len()), Field::Placement)
+    require((1..=PLACEMENT_NODES_MAX).contains(&nodes.len()), Field::Placement)
 }
 
 pub(super) fn check_lease(lease_ms: u32) -> Result<(), Rejection> {
-    hold((LEASE_MS_MIN..=LEASE_MS_MAX).contains(&lease_ms), Field::Lease)
+    require((LEASE_MS_MIN..=LEASE_MS_MAX).contains(&lease_ms), Field::Lease)
 }

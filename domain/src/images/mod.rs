@@ -47,7 +47,7 @@ pub use limits::*;
 pub use manifest::*;
 pub use receipts::Receipt;
 pub use rights::{is_limited_to_terms, opens_term};
-pub use shelf::{KIND_OF_TERM, Shelf};
+pub use shelf::{FileCategory, KIND_OF_TERM};
 pub use status::{Copies, Holder, Holders, ImageStatus};
 pub use upload::NewImage;
 pub use withdrawal::{RESTORABLE_MS, Reinstate, Withdraw};

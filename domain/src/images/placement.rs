@@ -8,9 +8,9 @@ use crate::id::{NodeId, UploadId};
 use crate::level::{LEVEL_8, level};
 use crate::members;
 use crate::members::rows::{Amount, StoreRow};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::row::{PAGE_ROWS_MAX, delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::Action;
 use crate::view::{Changes, View, ViewFault};
@@ -18,16 +18,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Checks that the nodes have registered stores on at least two sites, and returns them sorted. `check_limits` has checked the
 /// length.
-pub(super) fn check(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, Stop> {
+pub(super) fn check(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, RuleError> {
     check_sites(view, placement, SITES_MIN)
 }
 
-fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, Stop> {
+fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, RuleError> {
     let nodes: BTreeSet<NodeId> = placement.iter().copied().collect();
     let mut sites = BTreeSet::new();
     for node in &nodes {
-        let row = members::rows::node(view, *node)?.ok_or(Rejection::Unknown { what: What::Node })?;
-        members::rows::live_store(view, *node)?.ok_or(Rejection::Unknown { what: What::Store })?;
+        let row = members::rows::node(view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        members::rows::live_store(view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
         sites.insert(row.description.site);
     }
     if sites.len() < sites_min as usize {
@@ -51,22 +51,22 @@ impl Rule for RePlace<'_> {
         check_placement(self.placement)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.upload;
-        let row = rows::upload(case.view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if row.state == UploadState::Closed {
             return Err(Rejection::UploadClosed.into());
         }
         // A cluster with one site must be able to move its files to a new server.
-        let sites_min = if row.is_committed() && level(case.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
-        let placement = check_sites(case.view, self.placement, sites_min)?;
+        let sites_min = if row.is_committed() && level(context.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
+        let placement = check_sites(context.view, self.placement, sites_min)?;
         if row.placement == placement {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         if let UploadState::Committed(at) = row.state {
-            let mut books = Books::new(case.view);
-            for (part, held) in rows::parts(case.view, id, None, PAGE_ROWS_MAX)? {
+            let mut books = StoreAccounting::new(context.view);
+            for (part, held) in rows::parts(context.view, id, None, PAGE_ROWS_MAX)? {
                 let of = PartOf { upload: id, part };
                 for node in row.placement.iter().filter(|node| !placement.contains(node)) {
                     books.forget(&mut changes, *node, at, of)?;
@@ -78,17 +78,17 @@ impl Rule for RePlace<'_> {
             books.write(&mut changes);
         }
         put(&mut changes, rows::upload_key(id), &UploadRow { placement, ..row });
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
 /// Updates the parts that nodes should hold, and each store's totals, while one command is decided.
-pub(super) struct Books<'a> {
+pub(super) struct StoreAccounting<'a> {
     view: &'a dyn View,
     stores: BTreeMap<NodeId, StoreRow>,
 }
 
-impl<'a> Books<'a> {
+impl<'a> StoreAccounting<'a> {
     pub(super) fn new(view: &'a dyn View) -> Self {
         Self { view, stores: BTreeMap::new() }
     }

@@ -2,15 +2,15 @@
 //! accepts an upload, and later from every node that repairs or fetches a copy.
 
 use super::limits::RECEIPTS_MAX;
-use super::placement::Books;
+use super::placement::StoreAccounting;
 use super::rights::right_on_upload;
 use super::rows::{self, ImagesHead, PartOf, ReceiptRow, UploadState};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
 use crate::members;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -54,19 +54,19 @@ impl Rule for PutReceipts<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=RECEIPTS_MAX).contains(&self.receipts.len()), Field::Receipts)
+        require((1..=RECEIPTS_MAX).contains(&self.receipts.len()), Field::Receipts)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        put_receipts(case, self.receipts)
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        put_receipts(context, self.receipts)
     }
 }
 
 /// Stores the valid receipts. Receipts may arrive in any order and repeatedly, and a newer one replaces the stored one.
-pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
-    let head = rows::images_head(case.view)?;
+pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> RuleResult {
+    let head = rows::images_head(context.view)?;
     let mut changes = Changes::new();
-    let mut books = Books::new(case.view);
+    let mut books = StoreAccounting::new(context.view);
     let mut seen = BTreeSet::new();
     let (mut first_refusal, mut counted) = (None, false);
     for receipt in receipts {
@@ -74,8 +74,8 @@ pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
         if !seen.insert((of, receipt.node)) {
             continue;
         }
-        match check(case.view, &head, of, receipt) {
-            Err(Stop::Rejected(rejection)) => {
+        match check(context.view, &head, of, receipt) {
+            Err(RuleError::Rejected(rejection)) => {
                 first_refusal.get_or_insert(rejection);
                 continue;
             }
@@ -84,8 +84,8 @@ pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
             Ok(UploadState::Open | UploadState::Closed) => {}
         }
         counted = true;
-        let row = ReceiptRow { incarnation: receipt.incarnation, gc_epoch: receipt.gc_epoch, at: case.at };
-        let before = rows::receipt(case.view, of, receipt.node)?;
+        let row = ReceiptRow { incarnation: receipt.incarnation, gc_epoch: receipt.gc_epoch, at: context.at };
+        let before = rows::receipt(context.view, of, receipt.node)?;
         let newer = before.is_none_or(|b| b.incarnation != row.incarnation || b.gc_epoch < row.gc_epoch);
         if newer {
             put(&mut changes, rows::receipt_key(of, receipt.node), &row);
@@ -93,17 +93,17 @@ pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
     }
     match first_refusal {
         Some(rejection) if !counted => Err(rejection.into()),
-        _ if changes.is_empty() => Ok(Done::unchanged(0)),
+        _ if changes.is_empty() => Ok(Effects::unchanged(0)),
         _ => {
             books.write(&mut changes);
-            Ok(Done::changed(0, changes))
+            Ok(Effects::changed(0, changes))
         }
     }
 }
 
 /// Checks that a receipt is valid, and returns the state of its upload.
-fn check(view: &dyn View, head: &ImagesHead, of: PartOf, receipt: &Receipt) -> Result<UploadState, Stop> {
-    let upload = rows::upload(view, of.upload)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+fn check(view: &dyn View, head: &ImagesHead, of: PartOf, receipt: &Receipt) -> Result<UploadState, RuleError> {
+    let upload = rows::upload(view, of.upload)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
     if upload.state == UploadState::Closed {
         return Err(Rejection::UploadClosed.into());
     }
@@ -111,7 +111,7 @@ fn check(view: &dyn View, head: &ImagesHead, of: PartOf, receipt: &Receipt) -> R
     if store.incarnation != receipt.incarnation {
         return Err(Rejection::StoreRefused.into());
     }
-    let part = rows::part(view, of)?.ok_or(Rejection::Unknown { what: What::Part })?;
+    let part = rows::part(view, of)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
     // No node can have applied an epoch that this state has not reached yet.
     if part.digest != receipt.digest || !(part.epoch..=head.epoch).contains(&receipt.gc_epoch) {
         return Err(Rejection::ReceiptRefused.into());

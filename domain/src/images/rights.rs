@@ -1,7 +1,7 @@
 //! Access rights for images and documents.
 
 use super::rows::{self, ImageRow};
-use super::shelf::Shelf;
+use super::shelf::FileCategory;
 use crate::id::{ImageId, PatientId, UnitId, UploadId};
 use crate::rule::{Right, Scope};
 use crate::terms::{Actor, Role};
@@ -46,8 +46,14 @@ pub fn opens_term(actor: &Actor, row: &ImageRow) -> bool {
     is_limited_to_terms(actor.role) && row.is_term() && Scope::OwnUnit.covers(actor, Some(row.unit))
 }
 
-pub(super) fn upon(shelf: Shelf, id: ImageId, patient: Option<PatientId>, unit: UnitId, action: Action) -> Right {
-    Right { unit: Some(unit), patient, ..Right::new(shelf.module(), action, shelf.object(id)) }
+pub(super) fn upon(
+    category: FileCategory,
+    id: ImageId,
+    patient: Option<PatientId>,
+    unit: UnitId,
+    action: Action,
+) -> Right {
+    Right { unit: Some(unit), patient, ..Right::new(category.module(), action, category.object(id)) }
 }
 
 /// An action on an upload needs the same right as that action on the resulting image.

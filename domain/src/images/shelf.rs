@@ -20,7 +20,7 @@ pub const KIND_OF_TERM: &str = "term";
 
 /// The category of a stored file, which decides where the file is listed and which rights apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Shelf {
+pub enum FileCategory {
     /// Clinical images of a patient.
     Images,
     /// Documents in a patient's chart.
@@ -29,7 +29,7 @@ pub enum Shelf {
     UnitDocuments,
 }
 
-impl Shelf {
+impl FileCategory {
     const fn of(media_type: MediaType, patient: Option<PatientId>) -> Self {
         match (media_type, patient) {
             (MediaType::Document, Some(_)) => Self::Documents,
@@ -60,8 +60,8 @@ macro_rules! shelved {
     ($($file:ident),*) => {$(
         impl $file {
             /// Whether this is an image, a patient's document or a unit's.
-            pub const fn shelf(&self) -> Shelf {
-                Shelf::of(self.media_type, self.patient)
+            pub const fn shelf(&self) -> FileCategory {
+                FileCategory::of(self.media_type, self.patient)
             }
 
             /// Returns the owner whose key encrypts the file's bytes and metadata.
@@ -71,7 +71,7 @@ macro_rules! shelved {
 
             /// Whether this is a consent form that a patient has signed.
             pub fn is_term(&self) -> bool {
-                self.shelf() == Shelf::Documents && self.kind == KIND_OF_TERM
+                self.shelf() == FileCategory::Documents && self.kind == KIND_OF_TERM
             }
         }
     )*};

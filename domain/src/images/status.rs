@@ -32,7 +32,9 @@ impl Holder {
         };
         let StoreRow { incarnation, disk, medium, .. } = store;
         let description = row.description;
-        let (site, country, off_site) = (description.site, description.country, !description.keyed);
+        let site = description.site;
+        let country = description.country;
+        let off_site = !description.keyed;
         Ok(Some(Self { incarnation, disk, medium, site, country, off_site }))
     }
 }

@@ -10,15 +10,15 @@ use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, f
 use super::placement;
 use super::rights::{right_on_upload, upon};
 use super::rows::{self, ChunkRow, ImagesHead, PartOf, PartRow, UploadRow, UploadState};
-use super::shelf::Shelf;
-use crate::bounds::{contents, hold, ids, is_kind, times};
+use super::shelf::FileCategory;
+use crate::bounds::{check_contents, check_ids, check_times, is_kind, require};
 use crate::id::*;
 use crate::identifiers::{self, Tokens};
 use crate::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -69,21 +69,23 @@ pub struct NewImage {
 impl NewImage {
     /// Whether this is an image that names no consent.
     pub const fn lacks_consent(&self) -> bool {
-        matches!(self.shelf(), Shelf::Images) && self.consent.is_none()
+        matches!(self.shelf(), FileCategory::Images) && self.consent.is_none()
     }
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.image.is_nil()])?;
-        hold(is_kind(&self.kind), Field::Kind)?;
-        hold(self.media_type != MediaType::Backup, Field::Kind)?;
+        check_ids(&[self.image.is_nil()])?;
+        require(is_kind(&self.kind), Field::Kind)?;
+        require(self.media_type != MediaType::Backup, Field::Kind)?;
         match self.shelf() {
-            Shelf::Images => hold(self.patient.is_some(), Field::Id)?,
-            Shelf::Documents | Shelf::UnitDocuments => hold(self.consent.is_none() || self.is_term(), Field::Kind)?,
+            FileCategory::Images => require(self.patient.is_some(), Field::Id)?,
+            FileCategory::Documents | FileCategory::UnitDocuments => {
+                require(self.consent.is_none() || self.is_term(), Field::Kind)?
+            }
         }
-        hold(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
-        hold((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
-        times(&[self.taken_at])?;
-        contents(&[&self.content])
+        require(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
+        require((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
+        check_times(&[self.taken_at])?;
+        check_contents(&[&self.content])
     }
 }
 
@@ -130,32 +132,33 @@ impl Rule for OpenUpload<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.upload.is_nil()])?;
+        check_ids(&[self.upload.is_nil()])?;
         self.image.check_limits()?;
         check_placement(self.placement)?;
         check_lease(*self.lease_ms)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (id, new) = (*self.upload, self.image);
-        let view = case.view;
-        hold(!new.lacks_consent() || case.import.is_some(), Field::Id)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let new = self.image;
+        let view = context.view;
+        require(!new.lacks_consent() || context.import.is_some(), Field::Id)?;
         if let Some(row) = rows::upload(view, id)? {
             return match (is_same(&row, new), row.state) {
-                (false, _) => Err(Rejection::Exists { what: What::Upload }.into()),
+                (false, _) => Err(Rejection::Exists { what: ObjectKind::Upload }.into()),
                 (true, UploadState::Closed) => Err(Rejection::UploadClosed.into()),
-                (true, UploadState::Open) => Ok(Done::unchanged(0)),
+                (true, UploadState::Open) => Ok(Effects::unchanged(0)),
                 // Reporting success would mislead the sender if the file is withdrawn, because no list shows it.
                 (true, UploadState::Committed(_)) => match rows::image(view, row.image)? {
                     Some(image) if image.withdrawal.is_some() => Err(Rejection::FileWithdrawn.into()),
-                    _ => Ok(Done::unchanged(0)),
+                    _ => Ok(Effects::unchanged(0)),
                 },
             };
         }
         if rows::image_claim(view, new.image)?.is_some() {
-            return Err(Rejection::Exists { what: What::Image }.into());
+            return Err(Rejection::Exists { what: ObjectKind::Image }.into());
         }
-        check_new(view, case.at, new)?;
+        check_new(view, context.at, new)?;
         let placement = placement::check(view, self.placement)?;
         let mut head = rows::images_head(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
@@ -174,9 +177,9 @@ impl Rule for OpenUpload<'_> {
             taken_at: new.taken_at,
             content: new.content.clone(),
             placement,
-            opened_at: case.at,
-            opened_by: case.actor.id,
-            lease_until: lease_end(case.at, *self.lease_ms, case.at),
+            opened_at: context.at,
+            opened_by: context.actor.id,
+            lease_until: lease_end(context.at, *self.lease_ms, context.at),
             state: UploadState::Open,
         };
         let mut changes = Changes::new();
@@ -188,7 +191,7 @@ impl Rule for OpenUpload<'_> {
             mark(&mut changes, rows::upload_by_patient_key(patient, id));
             identifiers::add(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
         }
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -207,18 +210,18 @@ impl Rule for RenewIntent<'_> {
         check_lease(*self.lease_ms)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.upload;
-        let row = open_upload(case.view, id)?;
-        let lease_until = lease_end(case.at, *self.lease_ms, row.opened_at).max(row.lease_until);
+        let row = open_upload(context.view, id)?;
+        let lease_until = lease_end(context.at, *self.lease_ms, row.opened_at).max(row.lease_until);
         if lease_until == row.lease_until {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
         mark(&mut changes, rows::upload_lease_key(lease_until, id));
         put(&mut changes, rows::upload_key(id), &UploadRow { lease_until, ..row });
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -235,11 +238,11 @@ impl Rule for PutManifestPart<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=PART_CHUNKS_MAX).contains(&self.chunks.len()), Field::Chunks)
+        require((1..=PART_CHUNKS_MAX).contains(&self.chunks.len()), Field::Chunks)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        put_part(case, *self.upload, *self.part, self.chunks)
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        put_part(context, *self.upload, *self.part, self.chunks)
     }
 }
 
@@ -257,18 +260,18 @@ impl Rule for AbandonUpload<'_> {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.upload;
-        let row = rows::upload(case.view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         match row.state {
-            UploadState::Closed => Ok(Done::unchanged(0)),
+            UploadState::Closed => Ok(Effects::unchanged(0)),
             UploadState::Committed(_) => Err(Rejection::UploadClosed.into()),
             UploadState::Open => {
                 let mut changes = Changes::new();
-                let mut head = rows::images_head(case.view)?;
-                close(case.view, id, row, &mut head, &mut changes)?;
+                let mut head = rows::images_head(context.view)?;
+                close(context.view, id, row, &mut head, &mut changes)?;
                 put(&mut changes, rows::images_head_key(), &head);
-                Ok(Done::changed(0, changes))
+                Ok(Effects::changed(0, changes))
             }
         }
     }
@@ -286,36 +289,37 @@ impl Rule for ExpireIntents {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let expired = rows::expired_uploads(case.view, case.at, EXPIRED_MAX)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let expired = rows::expired_uploads(context.view, context.at, EXPIRED_MAX)?;
         if expired.is_empty() {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        let mut head = rows::images_head(case.view)?;
+        let mut head = rows::images_head(context.view)?;
         let mut about = Vec::new();
         for (id, row) in expired {
-            about.push(About {
+            about.push(AffectedObject {
                 object: row.shelf().object(row.image),
                 patient: row.patient,
                 unit: Some(row.unit),
                 version: None,
             });
-            close(case.view, id, row, &mut head, &mut changes)?;
+            close(context.view, id, row, &mut head, &mut changes)?;
         }
         put(&mut changes, rows::images_head_key(), &head);
-        Ok(Done { about, ..Done::changed(0, changes) })
+        Ok(Effects { about, ..Effects::changed(0, changes) })
     }
 }
 
 /// Rejects a file whose unit, patient, booking or consent is not valid for it.
-pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), Stop> {
+pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), RuleError> {
     if directory::rows::unit(view, new.unit)?.is_none() {
-        return Err(Rejection::Unknown { what: What::Unit }.into());
+        return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
     }
     check_patient(view, new.patient)?;
     if let Some((visit, patient)) = new.visit.zip(new.patient) {
-        let row = agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
+        let row =
+            agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
         if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
             return Err(Rejection::Invalid { field: Field::Visit }.into());
         }
@@ -323,44 +327,44 @@ pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Res
     check_consent(view, at, new.shelf(), (new.patient, new.consent))
 }
 
-pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), Stop> {
+pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
     patient.map_or(Ok(()), |id| patients::check_active(view, id).map(drop))
 }
 
 /// Loads an upload, and rejects the command unless the upload is open.
-pub(super) fn open_upload(view: &dyn View, id: UploadId) -> Result<UploadRow, Stop> {
-    let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
+pub(super) fn open_upload(view: &dyn View, id: UploadId) -> Result<UploadRow, RuleError> {
+    let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
     if row.state == UploadState::Open { Ok(row) } else { Err(Rejection::UploadClosed.into()) }
 }
 
 /// Stores a manifest part, and removes the tombstones of its chunks. Receipts older than those tombstones do not count for the
 /// part.
-pub(super) fn put_part(case: &Case<'_>, id: UploadId, part: u32, chunks: &[ChunkEntry]) -> Ruling {
-    let row = open_upload(case.view, id)?;
+pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunks: &[ChunkEntry]) -> RuleResult {
+    let row = open_upload(context.view, id)?;
     let of = PartOf { upload: id, part };
-    if let Some(held) = rows::part(case.view, of)? {
-        let exists = Rejection::Exists { what: What::Part };
-        return if held.chunks == chunks { Ok(Done::unchanged(0)) } else { Err(exists.into()) };
+    if let Some(held) = rows::part(context.view, of)? {
+        let exists = Rejection::Exists { what: ObjectKind::Part };
+        return if held.chunks == chunks { Ok(Effects::unchanged(0)) } else { Err(exists.into()) };
     }
     if !fits(row.bytes, part, chunks) {
         return Err(Rejection::Invalid { field: Field::Chunks }.into());
     }
     let distinct: BTreeMap<ChunkId, u32> = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
     let mut changes = Changes::new();
-    let head = end_tombstones(case.view, distinct.keys(), &mut changes)?;
+    let head = end_tombstones(context.view, distinct.keys(), &mut changes)?;
     for (chunk, stored_bytes) in distinct {
         put(&mut changes, rows::chunk_key(chunk, of), &ChunkRow { stored_bytes });
     }
     let part_row = PartRow { chunks: chunks.to_vec(), digest: part_digest(id, part, chunks), epoch: head.floor };
     put(&mut changes, rows::part_key(of), &part_row);
-    Ok(Done::changed(0, changes))
+    Ok(Effects::changed(0, changes))
 }
 
 fn end_tombstones<'a>(
     view: &dyn View,
     chunks: impl Iterator<Item = &'a ChunkId>,
     changes: &mut Changes,
-) -> Result<ImagesHead, Stop> {
+) -> Result<ImagesHead, RuleError> {
     let before = rows::images_head(view)?;
     let mut head = before;
     if head.tombstones > 0 && !planted(Bug::NamedUnlinked) {

@@ -3,13 +3,13 @@
 use super::commit::list;
 use super::rights::{document_scope, scope, unit_document_scope};
 use super::rows::{self, ImageRow};
-use super::shelf::Shelf;
+use super::shelf::FileCategory;
 use super::upload::{NewImage, check_new};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::{ActorId, ImageId, UploadId};
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::terms::{Actor, Sealed};
 use crate::time::ClusterTime;
 use crate::trail::Action;
@@ -22,19 +22,19 @@ impl NewImage {
     /// The rows cannot be read.
     pub fn refusal(&self, view: &dyn View, at: ClusterTime, actor: &Actor) -> Result<Option<Rejection>, ViewFault> {
         let reach = match self.shelf() {
-            Shelf::Images => scope(actor.role, Action::Create),
-            Shelf::Documents => document_scope(actor.role, Action::Create),
-            Shelf::UnitDocuments => unit_document_scope(actor.role, Action::Create),
+            FileCategory::Images => scope(actor.role, Action::Create),
+            FileCategory::Documents => document_scope(actor.role, Action::Create),
+            FileCategory::UnitDocuments => unit_document_scope(actor.role, Action::Create),
         };
         if !reach.covers(actor, Some(self.unit)) {
             return Ok(Some(Rejection::Denied));
         }
         // Only an import may omit the consent, and imports never write to an outbox.
-        let limits = hold(!self.lacks_consent(), Field::Id).and_then(|()| self.check_limits());
-        match limits.map_err(Stop::from).and_then(|()| check_new(view, at, self)) {
+        let limits = require(!self.lacks_consent(), Field::Id).and_then(|()| self.check_limits());
+        match limits.map_err(RuleError::from).and_then(|()| check_new(view, at, self)) {
             Ok(()) => Ok(None),
-            Err(Stop::Rejected(rejection)) => Ok(Some(rejection)),
-            Err(Stop::Fault(fault)) => Err(fault),
+            Err(RuleError::Rejected(rejection)) => Ok(Some(rejection)),
+            Err(RuleError::Fault(fault)) => Err(fault),
         }
     }
 

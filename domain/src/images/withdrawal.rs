@@ -3,12 +3,12 @@
 use super::limits::check_content;
 use super::rights::right_on_image;
 use super::rows::{self, ImageRow, Withdrawal};
-use super::shelf::Shelf;
+use super::shelf::FileCategory;
 use super::upload::check_patient;
 use crate::id::ImageId;
 use crate::level::LEVEL_5;
-use crate::outcome::{Rejection, What};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::outcome::{ObjectKind, Rejection};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Role, Sealed};
 use crate::time::ClusterTime;
 use crate::trail::Action;
@@ -21,7 +21,7 @@ pub const RESTORABLE_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 impl ImageRow {
     /// Returns when a unit's removed document stops being restorable. `None` for a patient's files, which have no such deadline.
     pub fn restorable_until(&self) -> Option<ClusterTime> {
-        let removal = self.withdrawal.as_ref().filter(|_| self.shelf() == Shelf::UnitDocuments)?;
+        let removal = self.withdrawal.as_ref().filter(|_| self.shelf() == FileCategory::UnitDocuments)?;
         Some(ClusterTime::saturating_from_millis(removal.at.millis().saturating_add(RESTORABLE_MS)))
     }
 }
@@ -55,19 +55,19 @@ impl Rule for Withdraw {
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::image(case.view, self.image)?.ok_or(Rejection::Unknown { what: What::Image })?;
-        if case.actor.role == Role::Reception && row.sent_by != case.actor.id {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::image(context.view, self.image)?.ok_or(Rejection::Unknown { what: ObjectKind::Image })?;
+        if context.actor.role == Role::Reception && row.sent_by != context.actor.id {
             return Err(Rejection::Denied.into());
         }
-        if self.reason.is_none() && row.shelf() != Shelf::UnitDocuments {
+        if self.reason.is_none() && row.shelf() != FileCategory::UnitDocuments {
             return Err(Rejection::PartOfChart.into());
         }
         if row.withdrawal.is_some() {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
-        let withdrawal = Some(Withdrawal { at: case.at, by: case.actor.id, reason: self.reason.clone() });
-        Ok(Done::row(rows::image_key(self.image), &ImageRow { withdrawal, ..row }))
+        let withdrawal = Some(Withdrawal { at: context.at, by: context.actor.id, reason: self.reason.clone() });
+        Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal, ..row }))
     }
 }
 
@@ -92,15 +92,15 @@ impl Rule for Reinstate {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::image(case.view, self.image)?.ok_or(Rejection::Unknown { what: What::Image })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::image(context.view, self.image)?.ok_or(Rejection::Unknown { what: ObjectKind::Image })?;
         if row.withdrawal.is_none() {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
-        check_patient(case.view, row.patient)?;
-        if row.restorable_until().is_some_and(|until| case.at >= until) {
+        check_patient(context.view, row.patient)?;
+        if row.restorable_until().is_some_and(|until| context.at >= until) {
             return Err(Rejection::RemovedForGood.into());
         }
-        Ok(Done::row(rows::image_key(self.image), &ImageRow { withdrawal: None, ..row }))
+        Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal: None, ..row }))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::labels;
 use super::rows::{self, ImportMark, ItemCursor, Origin, Subject};
-use super::standing::{standing, successor};
+use super::standing::{successor, version_and_mark};
 use crate::id::PatientId;
 use crate::patients::rows::is_erased;
 use crate::row::Edit;
@@ -39,14 +39,15 @@ pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeS
 /// Lets imports bring a label's erased patients again, under new ids. Returns whether that changed anything, or `None` if the
 /// label has no erased patient.
 pub(crate) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
-    let (notes, mut is_new) = (labels::stored(edit, label)?, None);
+    let notes = labels::stored(edit, label)?;
+    let mut is_new = None;
     if notes.iter().any(|(patient, _)| *patient == label) {
         edit.delete(labels::note_key(label, label));
         is_new = Some(true);
     }
     for patient in notes.iter().map(|(patient, _)| *patient).chain([label]) {
         if is_erased(edit, patient)? {
-            let now = standing(edit, Subject::Patient(patient))?;
+            let now = version_and_mark(edit, Subject::Patient(patient))?;
             let mark = ImportMark { version: now.version, is_superseded: true, ..ImportMark::NONE };
             edit.put(rows::mark_key(Subject::Patient(patient)), &mark);
             is_new = is_new.max(Some(!now.mark.is_superseded));

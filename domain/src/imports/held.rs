@@ -12,14 +12,14 @@
 //! An item whose patient is in doubt has no content, because the content may be another person's.
 
 use super::rows;
-use crate::bounds::{hold, ids};
+use crate::bounds::{check_ids, require};
 use crate::id::{ImportId, PatientId, RecordId, UnitId};
 use crate::level::LEVEL_6;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::patients;
 use crate::records::{self, AddRecord};
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, delete, key, last_id, prefix, prefix_of, put, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -87,7 +87,7 @@ pub struct HeldRow {
 
 /// The two lists of held items. Only actors who may write records can see the second.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum HeldShelf {
+pub enum HeldList {
     /// Items without content.
     Markers = 0,
     /// Items with a record.
@@ -131,28 +131,28 @@ impl Rule for HoldItem {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         use HeldReason::{Clinician, Meaning, OtherVersion};
-        ids(&[self.key.item.is_nil(), self.row.import.is_nil()])?;
+        check_ids(&[self.key.item.is_nil(), self.row.import.is_nil()])?;
         let may_have_content = matches!(self.row.reason, Meaning | OtherVersion | Clinician);
-        hold(!self.row.is_dismissed && (may_have_content || self.row.record.is_none()), Field::Kind)?;
+        require(!self.row.is_dismissed && (may_have_content || self.row.record.is_none()), Field::Kind)?;
         self.row.as_record(&self.key).map_or(Ok(()), |record| record.check_limits())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let import = rows::import(case.view, self.row.import)?.filter(|row| row.undone_at.is_none());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let import = rows::import(context.view, self.row.import)?.filter(|row| row.undone_at.is_none());
         let import = import.ok_or(Rejection::ImportClosed)?;
-        if import.author.id != case.actor.id {
+        if import.author.id != context.actor.id {
             return Err(Rejection::Denied.into());
         }
-        patients::check_active(case.view, self.key.patient)?;
-        if held(case.view, self.key)?.is_some_and(|row| row.dismisses(self.row.text))
-            || records::rows::record(case.view, self.key.item)?.is_some()
+        patients::check_active(context.view, self.key.patient)?;
+        if held(context.view, self.key)?.is_some_and(|row| row.dismisses(self.row.text))
+            || records::rows::record(context.view, self.key.item)?.is_some()
         {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
-        let mut changes = release(case.view, self.key)?;
+        let mut changes = release(context.view, self.key)?;
         put(&mut changes, held_key(self.key), &self.row);
         put(&mut changes, waiting_key(self.row.shelf(), &import.source, self.key), &self.row.import);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -200,25 +200,25 @@ impl Rule for SettleHeld {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let Some(row) = held(case.view, self.key)?.filter(|row| !row.is_dismissed) else {
-            return Ok(Done::unchanged(0));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Some(row) = held(context.view, self.key)?.filter(|row| !row.is_dismissed) else {
+            return Ok(Effects::unchanged(0));
         };
-        let mut changes = release(case.view, self.key)?;
+        let mut changes = release(context.view, self.key)?;
         match self.verdict {
             HeldVerdict::Cleared => {}
-            _ if !case.actor.reaches_chart_in(row.unit) => return Err(Rejection::Denied.into()),
+            _ if !context.actor.reaches_chart_in(row.unit) => return Err(Rejection::Denied.into()),
             HeldVerdict::Dismissed => {
                 // A clinician cannot dismiss this reason: only the person who imports can say who has a patient number.
-                hold(row.reason != HeldReason::Number, Field::Kind)?;
+                require(row.reason != HeldReason::Number, Field::Kind)?;
                 put(&mut changes, held_key(self.key), &HeldRow { record: None, is_dismissed: true, ..row });
             }
             HeldVerdict::Approved => {
-                let record = row.as_record(&self.key).ok_or(Rejection::Unknown { what: What::Record })?;
-                changes.extend(record.decide(case)?.changes);
+                let record = row.as_record(&self.key).ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
+                changes.extend(record.decide(context)?.changes);
             }
         }
-        Ok(Done::changed(u32::from(self.verdict == HeldVerdict::Approved), changes))
+        Ok(Effects::changed(u32::from(self.verdict == HeldVerdict::Approved), changes))
     }
 }
 
@@ -229,8 +229,8 @@ impl HeldRow {
         self.is_dismissed && self.text == text
     }
 
-    const fn shelf(&self) -> HeldShelf {
-        if self.record.is_some() { HeldShelf::Records } else { HeldShelf::Markers }
+    const fn shelf(&self) -> HeldList {
+        if self.record.is_some() { HeldList::Records } else { HeldList::Markers }
     }
 
     fn as_record<'a>(&'a self, key: &'a HeldKey) -> Option<AddRecord<'a>> {
@@ -274,8 +274,8 @@ fn held_key(HeldKey { patient, item }: HeldKey) -> Vec<u8> {
     key(prefix::IMPORT_HELD, &[patient.as_bytes(), item.as_bytes()])
 }
 
-fn waiting_key(shelf: HeldShelf, source: &str, HeldKey { patient, item }: HeldKey) -> Vec<u8> {
-    key(prefix::IMPORT_WAITING, &[&[shelf as u8], source.as_bytes(), &[0], item.as_bytes(), patient.as_bytes()])
+fn waiting_key(list: HeldList, source: &str, HeldKey { patient, item }: HeldKey) -> Vec<u8> {
+    key(prefix::IMPORT_WAITING, &[&[list as u8], source.as_bytes(), &[0], item.as_bytes(), patient.as_bytes()])
 }
 
 /// Returns a held item, even if it was dismissed.
@@ -311,13 +311,13 @@ pub struct WaitingItem {
 /// Lists the undecided items of one source or of all, beyond the cursor `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn waiting_items(
     view: &dyn View,
-    shelf: HeldShelf,
+    list: HeldList,
     source: Option<&str>,
     after: &[u8],
     limit: usize,
 ) -> Result<Vec<WaitingItem>, ViewFault> {
     let source = source.map(|name| [name.as_bytes(), &[0]].concat()).unwrap_or_default();
-    let range = KeyRange::with_start(key(prefix::IMPORT_WAITING, &[&[shelf as u8], &source])).after(after);
+    let range = KeyRange::with_start(key(prefix::IMPORT_WAITING, &[&[list as u8], &source])).after(after);
     if range.from >= range.to {
         return Ok(Vec::new());
     }

@@ -6,12 +6,12 @@
 //! only ids.
 
 use super::rows::{self, HeldKey, HeldReason, Subject};
-use crate::bounds::{hold, ids};
+use crate::bounds::{check_ids, require};
 use crate::id::{ImportId, PatientId, RecordId};
 use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
 use crate::{erasures, patients};
@@ -44,29 +44,29 @@ impl Rule for NoteLabel {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
-        hold(self.label != self.patient, Field::Patients)
+        check_ids(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
+        require(self.label != self.patient, Field::Patients)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::import(case.view, self.import)?.filter(|row| row.undone_at.is_none());
-        if row.ok_or(Rejection::ImportClosed)?.author.id != case.actor.id {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::import(context.view, self.import)?.filter(|row| row.undone_at.is_none());
+        if row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id {
             return Err(Rejection::Denied.into());
         }
-        patients::check_active(case.view, self.patient)?;
+        patients::check_active(context.view, self.patient)?;
         let mut changes = Changes::new();
-        if !noted(case.view, self.label)?.contains(&self.patient) {
-            let others = stored(case.view, self.label)?.into_iter().filter(|(patient, _)| *patient != self.patient);
-            hold(others.count() < NOTES_MAX, Field::Patients)?;
+        if !noted(context.view, self.label)?.contains(&self.patient) {
+            let others = stored(context.view, self.label)?.into_iter().filter(|(patient, _)| *patient != self.patient);
+            require(others.count() < NOTES_MAX, Field::Patients)?;
             put(&mut changes, note_key(self.label, self.patient), &self.import);
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
 /// The registrations that a source's label has referred to.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Named {
+pub struct LabelTargets {
     /// The registrations besides the label's own.
     pub others: Vec<PatientId>,
     /// The label's own registration is erased or hidden. Without an own registration: one of `others` is, or another cluster has
@@ -82,7 +82,7 @@ pub struct Named {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
+pub fn named(view: &dyn View, label: PatientId) -> Result<LabelTargets, ViewFault> {
     let others = noted(view, label)?;
     let own = patients::rows::patient(view, label)?.map(|_| label);
     let all: Vec<PatientId> = own.into_iter().chain(others.iter().copied()).collect();
@@ -101,7 +101,7 @@ pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
     let is_erased = own.map_or(visible.len() < all.len() || is_erased_elsewhere, |own| !visible.contains(&own));
     let is_in_doubt = rows::held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
         .is_some_and(|row| row.reason == HeldReason::Number);
-    Ok(Named { others, is_erased, is_shared, is_in_doubt })
+    Ok(LabelTargets { others, is_erased, is_shared, is_in_doubt })
 }
 
 /// Whether an erasure has destroyed the patient's key, or a doubted erasure forbids its use.

@@ -9,12 +9,12 @@
 
 use super::note::is_source_name;
 use super::sources::SOURCES_MAX;
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::id::UnitId;
 use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::{KeyRange, decode, key, prefix, put, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -89,29 +89,29 @@ impl Rule for NoteSource {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(is_source_name(&self.source), Field::Source)?;
+        require(is_source_name(&self.source), Field::Source)?;
         let fit = |titles: &[String]| {
             titles.len() <= OPEN_TITLES_MAX && titles.iter().all(|title| (1..=TITLE_BYTES_MAX).contains(&title.len()))
         };
-        hold(fit(&self.opened) && fit(&self.closed), Field::Content)?;
-        self.notes.as_ref().map_or(Ok(()), |notes| contents(&[&notes.content]))
+        require(fit(&self.opened) && fit(&self.closed), Field::Content)?;
+        self.notes.as_ref().map_or(Ok(()), |notes| check_contents(&[&notes.content]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let stored: Option<SourceMemory> = read(case.view, &memory_key(&self.source))?;
-        hold(stored.is_some() || source_memories(case.view)?.len() < SOURCES_MAX, Field::Source)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let stored: Option<SourceMemory> = read(context.view, &memory_key(&self.source))?;
+        require(stored.is_some() || source_memories(context.view)?.len() < SOURCES_MAX, Field::Source)?;
         let before = stored.unwrap_or_default();
         let mut open_titles: Vec<String> = before.open_titles.iter().chain(&self.opened).cloned().collect();
         open_titles.retain(|title| !self.closed.contains(title));
         open_titles.sort();
         open_titles.dedup();
-        hold(open_titles.len() <= OPEN_TITLES_MAX, Field::Content)?;
+        require(open_titles.len() <= OPEN_TITLES_MAX, Field::Content)?;
         let is_for_the_trail = open_titles != before.open_titles;
         let notes = self.notes.clone().or(before.notes);
         let row = SourceMemory { notes, shortfall: self.shortfall.unwrap_or(before.shortfall), open_titles };
         let mut changes = Changes::new();
         put(&mut changes, memory_key(&self.source), &row);
-        Ok(if is_for_the_trail { Done::changed(0, changes) } else { Done::unlisted(changes) })
+        Ok(if is_for_the_trail { Effects::changed(0, changes) } else { Effects::unaudited(changes) })
     }
 }
 

@@ -29,12 +29,12 @@ pub(crate) use marking::{Imported, Target};
 pub(crate) use origins::own_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
-pub use labels::{Named, NoteLabel, is_erased_or_hidden, named};
-pub use marking::Deed;
+pub use labels::{LabelTargets, NoteLabel, is_erased_or_hidden, named};
+pub use marking::ImportAction;
 pub use memory::NoteSource;
 pub use note::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
 pub use origins::{NoteErasedLabel, NoteOrigin, all_notes, bearer};
 pub use rows::{Detail, Origin, Subject};
-pub use standing::{Standing, block_standing, current_subject, standing};
-pub use undo::{Fate, Left, Undo};
+pub use standing::{VersionAndMark, block_version_and_mark, current_subject, version_and_mark};
+pub use undo::{KeepReason, Undo, UndoAction};
 pub use withdrawal::WithdrawPatient;

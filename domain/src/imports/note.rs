@@ -5,12 +5,12 @@
 
 use super::rows::{self, ImportRow};
 use super::sources;
-use crate::bounds::{hold, ids, times};
+use crate::bounds::{check_ids, check_times, require};
 use crate::id::ImportId;
 use crate::level::LEVEL_5;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -62,41 +62,41 @@ impl Rule for NoteImport {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.import.is_nil()])?;
-        times(self.exported_at.as_slice())?;
+        check_ids(&[self.import.is_nil()])?;
+        check_times(self.exported_at.as_slice())?;
         let every_ms = self.every_ms.unwrap_or(0);
-        hold(is_source_name(&self.source) && (0..=EVERY_MS_MAX).contains(&every_ms), Field::Source)?;
-        hold(every_ms == 0 || !self.source.is_empty(), Field::Source)
+        require(is_source_name(&self.source) && (0..=EVERY_MS_MAX).contains(&every_ms), Field::Source)?;
+        require(every_ms == 0 || !self.source.is_empty(), Field::Source)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let mut row = match rows::import(case.view, self.import)? {
-            Some(row) if row.author.id != case.actor.id => return Err(Rejection::Denied.into()),
+        let mut row = match rows::import(context.view, self.import)? {
+            Some(row) if row.author.id != context.actor.id => return Err(Rejection::Denied.into()),
             Some(row) if row.undone_at.is_some() => return Err(Rejection::ImportClosed.into()),
-            Some(row) if row.is_finished => return Ok(Done::unlisted(changes)),
+            Some(row) if row.is_finished => return Ok(Effects::unaudited(changes)),
             Some(row) => row,
             None => {
-                mark(&mut changes, rows::import_by_time_key(case.at, self.import));
-                self.announced(case)
+                mark(&mut changes, rows::import_by_time_key(context.at, self.import));
+                self.announced(context)
             }
         };
         // An importer's clock that is ahead must not silence the warning about a source that has stopped.
-        row.exported_at = self.exported_at.map(|at| at.min(case.at)).or(row.exported_at);
+        row.exported_at = self.exported_at.map(|at| at.min(context.at)).or(row.exported_at);
         (row.is_finished, row.problems) = (self.is_finished, self.problems);
-        sources::note(case, &row, self.every_ms, &mut changes)?;
+        sources::note(context, &row, self.every_ms, &mut changes)?;
         put(&mut changes, rows::import_key(self.import), &row);
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
 impl NoteImport {
-    fn announced(&self, case: &Case<'_>) -> ImportRow {
+    fn announced(&self, context: &RuleContext<'_>) -> ImportRow {
         ImportRow {
             source: self.source.clone(),
             is_update: self.is_update,
-            author: case.actor,
-            begun_at: case.at,
+            author: context.actor,
+            begun_at: context.at,
             exported_at: None,
             is_finished: false,
             problems: 0,
@@ -126,13 +126,13 @@ impl Rule for BeginUndo {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::import(case.view, self.0)?.filter(|row| row.is_seen_by(&case.actor));
-        let row = row.ok_or(Rejection::Unknown { what: What::Import })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::import(context.view, self.0)?.filter(|row| row.is_seen_by(&context.actor));
+        let row = row.ok_or(Rejection::Unknown { what: ObjectKind::Import })?;
         let mut changes = Changes::new();
         if row.undone_at.is_none() {
-            put(&mut changes, rows::import_key(self.0), &ImportRow { undone_at: Some(case.at), ..row });
+            put(&mut changes, rows::import_key(self.0), &ImportRow { undone_at: Some(context.at), ..row });
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }

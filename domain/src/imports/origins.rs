@@ -9,14 +9,14 @@
 use super::labels::{note_key, stored};
 use super::note::is_source_name;
 use super::rows::{self, ImportMark, ImportRow, Origin, Subject};
-use super::standing::standing;
-use crate::bounds::{hold, ids};
+use super::standing::version_and_mark;
+use crate::bounds::{check_ids, require};
 use crate::id::{ImportId, PatientId};
 use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::row::{Edit, KeyRange, each, last_id, prefix};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -54,39 +54,41 @@ impl Rule for NoteOrigin {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let Origin { source, brought, label, .. } = &self.origin;
-        hold(source.as_deref().is_none_or(is_source_name), Field::Source)?;
-        hold(brought.len() <= DIGESTS_MAX, Field::Content)?;
+        require(source.as_deref().is_none_or(is_source_name), Field::Source)?;
+        require(brought.len() <= DIGESTS_MAX, Field::Content)?;
         let may_have_label = matches!(self.subject, Subject::Patient(patient) if Some(patient) != *label);
-        hold(label.is_none() || may_have_label, Field::Patients)
+        require(label.is_none() || may_have_label, Field::Patients)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (import, now, mut edit) =
-            (own_import(case, self.import)?, standing(case.view, self.subject)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let import = own_import(context, self.import)?;
+        let now = version_and_mark(context.view, self.subject)?;
+        let mut edit = Edit::new(context.view);
         if self.is_superseded || self.origin.is_withdrawn {
-            if now.version == 0 && rows::import_mark(case.view, self.subject)?.is_none() {
-                let (origin, is_superseded) = (Some(Origin { label: None, ..self.origin.clone() }), self.is_superseded);
+            if now.version == 0 && rows::import_mark(context.view, self.subject)?.is_none() {
+                let origin = Some(Origin { label: None, ..self.origin.clone() });
+                let is_superseded = self.is_superseded;
                 edit.put(rows::mark_key(self.subject), &ImportMark { origin, is_superseded, ..ImportMark::NONE });
             }
-            return Ok(Done::unlisted(edit.into_changes()));
+            return Ok(Effects::unaudited(edit.into_changes()));
         }
         // An earlier, interrupted run of the same import source and author may have written the object.
-        let writer = now.mark.import.map(|id| rows::import(case.view, id)).transpose()?.flatten();
+        let writer = now.mark.import.map(|id| rows::import(context.view, id)).transpose()?.flatten();
         let is_ours = writer.is_some_and(|row| (row.author.id, &row.source) == (import.author.id, &import.source));
         if !is_ours || now.mark.origin.is_some() || now.mark.is_superseded {
-            return Ok(Done::unlisted(edit.into_changes()));
+            return Ok(Effects::unaudited(edit.into_changes()));
         }
         let mut origin = self.origin.clone();
         if let (Subject::Patient(patient), Some(label)) = (self.subject, origin.label) {
-            patients::check_active(case.view, patient)?;
+            patients::check_active(context.view, patient)?;
             edit.put(note_key(label, patient), &self.import);
             // If the label already has its own patient here, it has referred to two people. The note records that, and the mark
             // gets no label.
-            origin.label = origin.label.filter(|_| matches!(patients::rows::patient(case.view, label), Ok(None)));
+            origin.label = origin.label.filter(|_| matches!(patients::rows::patient(context.view, label), Ok(None)));
         }
         let overruled = now.mark.overruled.or(self.is_changed_by_staff.then_some(now.mark.version));
         edit.put(rows::mark_key(self.subject), &ImportMark { origin: Some(origin), overruled, ..now.mark });
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
@@ -111,22 +113,24 @@ impl Rule for NoteErasedLabel {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.label.is_nil()])
+        check_ids(&[self.label.is_nil()])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        own_import(case, self.import)?;
-        let mut edit = Edit::new(case.view);
-        if patients::rows::patient(case.view, self.label)?.is_none() && stored(case.view, self.label)?.is_empty() {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        own_import(context, self.import)?;
+        let mut edit = Edit::new(context.view);
+        if patients::rows::patient(context.view, self.label)?.is_none() && stored(context.view, self.label)?.is_empty()
+        {
             edit.put(note_key(self.label, self.label), &self.import);
         }
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
-pub(crate) fn own_import(case: &Case<'_>, import: ImportId) -> Result<ImportRow, Stop> {
-    let row = rows::import(case.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
-    if row.author.id == case.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
+pub(crate) fn own_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
+    let row =
+        rows::import(context.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
+    if row.author.id == context.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
 }
 
 /// Returns the patient who had this label in another cluster, or else the label's own id.

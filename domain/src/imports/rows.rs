@@ -19,7 +19,7 @@ use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 pub use super::held::{
-    HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, WaitingItem, held, held_of_patient, waiting_items,
+    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, WaitingItem, held, held_of_patient, waiting_items,
 };
 pub use super::memory::{
     OPEN_TITLES_MAX, Shortfall, SourceMemory, SourceNotes, TITLE_BYTES_MAX, source_memories, source_memory,
@@ -266,7 +266,7 @@ pub(crate) fn mark_key(subject: Subject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
 }
 
-/// Returns an object's stored mark. [`standing`](crate::imports::standing) compares it with the object's current state.
+/// Returns an object's stored mark. [`version_and_mark`](crate::imports::version_and_mark) compares it with the object's current state.
 pub fn import_mark(view: &dyn View, subject: Subject) -> Result<Option<ImportMark>, ViewFault> {
     read(view, &mark_key(subject))
 }

@@ -2,10 +2,10 @@
 
 use super::memory::memory_key;
 use super::rows::ImportRow;
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::outcome::Field;
 use crate::row::{KeyRange, decode, delete, key, prefix, put, read};
-use crate::rule::{Case, Stop};
+use crate::rule::{RuleContext, RuleError};
 use crate::time::ClusterTime;
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -83,26 +83,28 @@ pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, SourceRow)>, View
 
 /// Updates the row of an import's source. An `every_ms` of `None` leaves the expected interval unchanged.
 pub(super) fn note(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     import: &ImportRow,
     every_ms: Option<i64>,
     changes: &mut Changes,
-) -> Result<(), Stop> {
+) -> Result<(), RuleError> {
     if import.source.is_empty() {
         return Ok(());
     }
-    let mut source = match read(case.view, &source_key(&import.source))? {
+    let mut source = match read(context.view, &source_key(&import.source))? {
         Some(source) => source,
-        None if make_room(case.view, changes)? => StoredSource { first_seen_at: case.at, ..StoredSource::default() },
+        None if make_room(context.view, changes)? => {
+            StoredSource { first_seen_at: context.at, ..StoredSource::default() }
+        }
         // The table of sources is full. The import may continue, but an interval is rejected, because nothing would watch the
         // source.
-        None => return Ok(hold(every_ms.unwrap_or(0) == 0, Field::Source)?),
+        None => return Ok(require(every_ms.unwrap_or(0) == 0, Field::Source)?),
     };
     source.every_ms = every_ms.or(source.every_ms);
     if import.is_finished {
-        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(case.at)));
+        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(context.at)));
         if import.is_update {
-            source.count_update(case.at);
+            source.count_update(context.at);
         }
     }
     put(changes, source_key(&import.source), &source);

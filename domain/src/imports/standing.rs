@@ -20,14 +20,14 @@ const SUCCESSORS_MAX: usize = 256;
 
 /// An object's current version, and its import mark.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Standing {
+pub struct VersionAndMark {
     /// 0 if the object does not exist.
     pub version: u32,
     /// An object that no import wrote has a mark without an import, for version 1.
     pub mark: ImportMark,
 }
 
-impl Standing {
+impl VersionAndMark {
     /// Whether the object contains changes that no import made.
     pub const fn is_changed_by_staff(&self) -> bool {
         self.version != 0 && (self.version != self.mark.version || self.mark.overruled.is_some())
@@ -64,14 +64,14 @@ impl Standing {
     }
 }
 
-/// Reads an object's current version and mark. Only [`block_standing`] finds a block that has no mark.
+/// Reads an object's current version and mark. Only [`block_version_and_mark`] finds a block that has no mark.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn standing(view: &dyn View, subject: Subject) -> Result<Standing, ViewFault> {
+pub fn version_and_mark(view: &dyn View, subject: Subject) -> Result<VersionAndMark, ViewFault> {
     let mark = rows::import_mark(view, subject)?.unwrap_or(ImportMark::NONE);
     let version = match (subject, &mark.detail) {
-        (Subject::File(id), _) => return file_standing(view, id, mark),
+        (Subject::File(id), _) => return file_version_and_mark(view, id, mark),
         (Subject::Patient(id), _) => patients::rows::patient(view, id)?.map_or(0, |row| row.version),
         (Subject::Record(id), _) => records::rows::record(view, id)?.map_or(0, |row| row.version),
         (Subject::Consent(id), _) => consents::rows::consent(view, id)?.map_or(0, |row| row.version),
@@ -84,21 +84,25 @@ pub fn standing(view: &dyn View, subject: Subject) -> Result<Standing, ViewFault
         }
         (Subject::Merge(_) | Subject::Block(_), _) => 0,
     };
-    Ok(Standing { version, mark })
+    Ok(VersionAndMark { version, mark })
 }
 
-/// Like [`standing`], but also finds an unmarked block among the blocks of `resource`.
+/// Like [`version_and_mark`], but also finds an unmarked block among the blocks of `resource`.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn block_standing(view: &dyn View, id: AppointmentId, resource: Resource) -> Result<Standing, ViewFault> {
-    let marked = standing(view, Subject::Block(id))?;
+pub fn block_version_and_mark(
+    view: &dyn View,
+    id: AppointmentId,
+    resource: Resource,
+) -> Result<VersionAndMark, ViewFault> {
+    let marked = version_and_mark(view, Subject::Block(id))?;
     if marked.version != 0 {
         return Ok(marked);
     }
     let Some(block) = agenda::block(view, resource, id)? else { return Ok(marked) };
     let found = BlockTime { resource, block, remove: false, keep_bookings: None };
-    Ok(Standing { version: 1, mark: ImportMark { detail: Some(Detail::Block(found)), ..ImportMark::NONE } })
+    Ok(VersionAndMark { version: 1, mark: ImportMark { detail: Some(Detail::Block(found)), ..ImportMark::NONE } })
 }
 
 /// Returns the subject that an import writes to: `subject` itself, or its first successor that is not superseded.
@@ -129,7 +133,7 @@ pub(super) fn successor(subject: Subject) -> Subject {
     }
 }
 
-fn file_standing(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<Standing, ViewFault> {
+fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<VersionAndMark, ViewFault> {
     let upload = match images::rows::image_claim(view, id)? {
         Some(upload) => images::rows::upload(view, upload)?,
         None => None,
@@ -138,7 +142,7 @@ fn file_standing(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<Stand
     let is_anothers =
         matches!((&mark.detail, upload), (Some(Detail::Intent(at)), Some(upload)) if upload.opened_at > *at);
     let version = images::rows::image(view, id)?.map_or(0, |row| 1 + u32::from(row.withdrawal.is_some()));
-    Ok(Standing { version, mark: if is_anothers { ImportMark::NONE } else { mark } })
+    Ok(VersionAndMark { version, mark: if is_anothers { ImportMark::NONE } else { mark } })
 }
 
 fn block_matches_mark(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault> {

@@ -11,14 +11,14 @@
 
 use super::labels::is_erased_or_hidden;
 use super::rows::{Detail, ImportItem, Subject};
-use super::standing::standing;
+use super::standing::version_and_mark;
 use super::withdrawal::all_patient_objects_match;
-use crate::agenda::{self, BlockTime, Earlier, RESTORE_BOOKINGS_MAX, Returned, rows::Occupancy};
+use crate::agenda::{self, BlockTime, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, rows::Occupancy};
 use crate::bounds::NO_TOKEN;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId, UploadId};
 use crate::patients::{self, Merge};
 use crate::row::PAGE_ROWS_MAX;
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::terms::Tag;
 use crate::trail::{Action, Module};
 use crate::view::{View, ViewFault};
@@ -29,16 +29,16 @@ const CPF_CHAIN_MAX: u32 = 16;
 
 /// The planned undo action for one item. Its versions are the ones that the plan saw.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Fate {
+pub enum UndoAction {
     /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Void,
-    Leave(Left),
+    Leave(KeepReason),
     AbandonUpload(UploadId),
     WithdrawFile(ImageId),
     /// Restores the item's booking, and in the same log entry the bookings that must leave its old slot.
     ReturnBookings {
         unit: UnitId,
-        items: Vec<Returned>,
+        items: Vec<BookingToRestore>,
     },
     /// Removes a new block, or restores a changed block.
     Block(BlockTime),
@@ -67,7 +67,7 @@ pub enum Fate {
 
 /// The reason why the undo leaves an item in place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Left {
+pub enum KeepReason {
     /// Staff or a later import changed the object, or added data to the patient that the undo does not remove.
     Changed,
     /// The consent is revoked, and a revocation is never undone.
@@ -87,45 +87,46 @@ pub struct Undo<'a> {
     pub may: &'a dyn Fn(Module, Action, Option<UnitId>) -> bool,
 }
 
-type Planned = Result<Fate, ViewFault>;
+type PlanResult = Result<UndoAction, ViewFault>;
 
 impl Undo<'_> {
     /// Plans the undo of `item`.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn fate(&self, item: &ImportItem) -> Planned {
+    pub fn fate(&self, item: &ImportItem) -> PlanResult {
         self.plan_with_depth(item, CPF_CHAIN_MAX)
     }
 
-    fn plan_with_depth(&self, item: &ImportItem, depth: u32) -> Planned {
+    fn plan_with_depth(&self, item: &ImportItem, depth: u32) -> PlanResult {
         if self.is_erased(item.subject)? {
-            return Ok(Fate::Void);
+            return Ok(UndoAction::Void);
         }
-        let now = standing(self.view, item.subject)?;
+        let now = version_and_mark(self.view, item.subject)?;
         let is_open =
             now.open_item(self.view, self.import, item.subject)?.is_some_and(|open| open.number == item.number);
-        let (seen, to) = (now.version, item.before.as_ref().map(|before| before.version));
+        let seen = now.version;
+        let to = item.before.as_ref().map(|before| before.version);
         match (item.subject, now.mark.detail) {
-            (Subject::File(_), _) if now.mark.import != Some(self.import) => Ok(Fate::Void),
+            (Subject::File(_), _) if now.mark.import != Some(self.import) => Ok(UndoAction::Void),
             (Subject::File(id), _) if now.version == 0 => self.upload(id),
             // A consent changes only by its revocation.
-            (Subject::Consent(_), _) if !is_open || to.is_some() => Ok(Fate::Leave(Left::Revoked)),
-            _ if !is_open => Ok(Fate::Leave(Left::Changed)),
+            (Subject::Consent(_), _) if !is_open || to.is_some() => Ok(UndoAction::Leave(KeepReason::Revoked)),
+            _ if !is_open => Ok(UndoAction::Leave(KeepReason::Changed)),
             (Subject::File(id), _) => self.file(id),
             (Subject::Booking(id), _) => self.bookings(id),
             (Subject::Block(_), Some(Detail::Block(written))) => self.block(item, written),
             (Subject::Record(id), _) => self.record(id, seen, to),
             (Subject::Consent(id), _) => {
                 let unit = consents::rows::consent(self.view, id)?.map(|row| row.unit);
-                Ok(self.if_allowed(Module::Consents, Action::Revoke, unit, Fate::RevokeConsent { id, seen }))
+                Ok(self.if_allowed(Module::Consents, Action::Revoke, unit, UndoAction::RevokeConsent { id, seen }))
             }
             (Subject::Merge(duplicate), Some(Detail::Main(main))) => self.merge(duplicate, main),
             (Subject::Patient(id), _) => match to {
-                Some(to) => self.changed_patient(item, Fate::RestorePatient { id, seen, to }, (id, to), depth),
+                Some(to) => self.changed_patient(item, UndoAction::RestorePatient { id, seen, to }, (id, to), depth),
                 None => self.new_patient(id),
             },
-            (Subject::Block(_) | Subject::Merge(_), _) => Ok(Fate::Leave(Left::Changed)),
+            (Subject::Block(_) | Subject::Merge(_), _) => Ok(UndoAction::Leave(KeepReason::Changed)),
         }
     }
 
@@ -147,43 +148,47 @@ impl Undo<'_> {
         patient.map_or(Ok(true), |patient| is_erased_or_hidden(view, patient))
     }
 
-    fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, fate: Fate) -> Fate {
-        if (self.may)(module, action, unit) { fate } else { Fate::Leave(Left::Denied) }
+    fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, undo_action: UndoAction) -> UndoAction {
+        if (self.may)(module, action, unit) { undo_action } else { UndoAction::Leave(KeepReason::Denied) }
     }
 
     fn open_item(&self, subject: Subject) -> Result<Option<ImportItem>, ViewFault> {
-        standing(self.view, subject)?.open_item(self.view, self.import, subject)
+        version_and_mark(self.view, subject)?.open_item(self.view, self.import, subject)
     }
 
     /// Plans to abandon an open upload, which could otherwise be committed after the undo.
-    fn upload(&self, id: ImageId) -> Planned {
-        let Some(upload) = images::rows::image_claim(self.view, id)? else { return Ok(Fate::Void) };
-        let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(Fate::Void) };
-        Ok(self.if_allowed(row.shelf().module(), Action::Discard, Some(row.unit), Fate::AbandonUpload(upload)))
+    fn upload(&self, id: ImageId) -> PlanResult {
+        let Some(upload) = images::rows::image_claim(self.view, id)? else { return Ok(UndoAction::Void) };
+        let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(UndoAction::Void) };
+        Ok(self.if_allowed(row.shelf().module(), Action::Discard, Some(row.unit), UndoAction::AbandonUpload(upload)))
     }
 
-    fn file(&self, id: ImageId) -> Planned {
-        let Some(row) = images::rows::image(self.view, id)? else { return Ok(Fate::Void) };
-        Ok(self.if_allowed(row.shelf().module(), Action::Withdraw, Some(row.unit), Fate::WithdrawFile(id)))
+    fn file(&self, id: ImageId) -> PlanResult {
+        let Some(row) = images::rows::image(self.view, id)? else { return Ok(UndoAction::Void) };
+        Ok(self.if_allowed(row.shelf().module(), Action::Withdraw, Some(row.unit), UndoAction::WithdrawFile(id)))
     }
 
     /// Collects the bookings that hold this booking's old slot, then those that hold their old slots, and so on. All must be
     /// restorable.
-    fn bookings(&self, first: AppointmentId) -> Planned {
-        let (mut wanted, mut items, mut unit) = (vec![first], Vec::new(), None);
+    fn bookings(&self, first: AppointmentId) -> PlanResult {
+        let mut wanted = vec![first];
+        let mut items = Vec::new();
+        let mut unit = None;
         while let Some(id) = wanted.get(items.len()).copied() {
-            let leave = |why| Ok(Fate::Leave(if id == first { why } else { Left::Taken }));
+            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { KeepReason::Taken }));
             let row = agenda::rows::appointment(self.view, id)?;
-            let Some((item, row)) = self.open_item(Subject::Booking(id))?.zip(row) else { return leave(Left::Changed) };
+            let Some((item, row)) = self.open_item(Subject::Booking(id))?.zip(row) else {
+                return leave(KeepReason::Changed);
+            };
             let version = item.before.map(|before| before.version);
             let then = version.map(|to| agenda::rows::appointment_version(self.view, id, to)).transpose()?.flatten();
             let units = [Some(row.slot.unit), then.as_ref().map(|then| then.slot.unit)];
             if !units.into_iter().flatten().all(|unit| (self.may)(Module::Agenda, Action::Restore, Some(unit))) {
-                return leave(Left::Denied);
+                return leave(KeepReason::Denied);
             }
             if let Some(then) = then.filter(|then| Occupancy::of(then.state) == Occupancy::Held) {
                 if agenda::is_retired(self.view, &then.slot)? || patients::rows::is_withdrawn(self.view, row.patient)? {
-                    return leave(Left::Taken);
+                    return leave(KeepReason::Taken);
                 }
                 for (_, holder) in agenda::holders(self.view, id, row.patient, &then)? {
                     if !wanted.contains(&holder) {
@@ -192,94 +197,104 @@ impl Undo<'_> {
                 }
             }
             if wanted.len() > RESTORE_BOOKINGS_MAX {
-                return leave(Left::Taken);
+                return leave(KeepReason::Taken);
             }
             unit.get_or_insert(row.slot.unit);
-            let to = version.map_or(Earlier::Cancelled, Earlier::Version);
-            items.push(Returned { appointment: id, seen_version: row.version, to });
+            let to = version.map_or(RestoreTarget::Cancelled, RestoreTarget::Version);
+            items.push(BookingToRestore { appointment: id, seen_version: row.version, to });
         }
-        Ok(Fate::ReturnBookings { unit: unit.unwrap_or_default(), items })
+        Ok(UndoAction::ReturnBookings { unit: unit.unwrap_or_default(), items })
     }
 
-    fn block(&self, item: &ImportItem, written: BlockTime) -> Planned {
+    fn block(&self, item: &ImportItem, written: BlockTime) -> PlanResult {
         let command = match item.before.as_ref().and_then(|before| before.detail.clone()) {
             // Bookings that were made meanwhile stay, as they do when a professional falls ill.
             Some(Detail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
             _ => BlockTime { remove: true, ..written },
         };
-        Ok(self.if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, Fate::Block(command)))
+        Ok(self.if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command)))
     }
 
-    fn record(&self, id: RecordId, seen: u32, to: Option<u32>) -> Planned {
-        let Some(row) = records::rows::record(self.view, id)? else { return Ok(Fate::Leave(Left::Changed)) };
-        let (action, fate) = match to {
-            None => (Action::Withdraw, Fate::WithdrawRecord { id, seen }),
-            Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => return Ok(Fate::Leave(Left::Changed)),
-            Some(to) => (Action::Amend, Fate::RestoreRecord { id, patient: row.patient, seen, to }),
+    fn record(&self, id: RecordId, seen: u32, to: Option<u32>) -> PlanResult {
+        let Some(row) = records::rows::record(self.view, id)? else {
+            return Ok(UndoAction::Leave(KeepReason::Changed));
         };
-        Ok(self.if_allowed(Module::Records, action, Some(row.unit), fate))
+        let (action, undo_action) = match to {
+            None => (Action::Withdraw, UndoAction::WithdrawRecord { id, seen }),
+            Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => {
+                return Ok(UndoAction::Leave(KeepReason::Changed));
+            }
+            Some(to) => (Action::Amend, UndoAction::RestoreRecord { id, patient: row.patient, seen, to }),
+        };
+        Ok(self.if_allowed(Module::Records, action, Some(row.unit), undo_action))
     }
 
-    fn merge(&self, duplicate: PatientId, main: PatientId) -> Planned {
+    fn merge(&self, duplicate: PatientId, main: PatientId) -> PlanResult {
         for id in [duplicate, main] {
             if !(self.may)(Module::Patients, Action::Separate, self.unit_of(id)?) {
-                return Ok(Fate::Leave(Left::Denied));
+                return Ok(UndoAction::Leave(KeepReason::Denied));
             }
         }
         let mut staying = patients::rows::same_person(self.view, main)?;
         staying.retain(|id| *id != duplicate);
         match patients::check_separable(self.view, duplicate, &staying) {
-            Ok(()) => Ok(Fate::Separate(Merge { duplicate, main, undo: true })),
-            Err(Stop::Rejected(_)) => Ok(Fate::Leave(Left::Taken)),
-            Err(Stop::Fault(fault)) => Err(fault),
+            Ok(()) => Ok(UndoAction::Separate(Merge { duplicate, main, undo: true })),
+            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(KeepReason::Taken)),
+            Err(RuleError::Fault(fault)) => Err(fault),
         }
     }
 
-    fn new_patient(&self, id: PatientId) -> Planned {
+    fn new_patient(&self, id: PatientId) -> PlanResult {
         let mut is_alone = true;
-        if !self.goes(Subject::Merge(id))? {
+        if !self.is_gone_after_undo(Subject::Merge(id))? {
             for other in patients::rows::same_person(self.view, id)? {
-                is_alone &= other == id || self.goes(Subject::Merge(other))?;
+                is_alone &= other == id || self.is_gone_after_undo(Subject::Merge(other))?;
             }
         }
-        if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.goes(subject))? {
-            return Ok(Fate::Leave(Left::Changed));
+        if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.is_gone_after_undo(subject))? {
+            return Ok(UndoAction::Leave(KeepReason::Changed));
         }
-        Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, Fate::WithdrawPatient(id)))
+        Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, UndoAction::WithdrawPatient(id)))
     }
 
     /// Whether the object will be permanently out of use after this undo.
-    fn goes(&self, subject: Subject) -> Result<bool, ViewFault> {
-        let now = standing(self.view, subject)?;
+    fn is_gone_after_undo(&self, subject: Subject) -> Result<bool, ViewFault> {
+        let now = version_and_mark(self.view, subject)?;
         if let (Subject::File(id), 0) = (subject, now.version) {
-            return Ok(now.mark.import == Some(self.import) && !matches!(self.upload(id)?, Fate::Leave(_)));
+            return Ok(now.mark.import == Some(self.import) && !matches!(self.upload(id)?, UndoAction::Leave(_)));
         }
         match now.open_item(self.view, self.import, subject)? {
             _ if now.is_gone() => Ok(true),
-            Some(item) if item.before.is_none() => Ok(!matches!(self.fate(&item)?, Fate::Leave(_))),
+            Some(item) if item.before.is_none() => Ok(!matches!(self.fate(&item)?, UndoAction::Leave(_))),
             _ => Ok(false),
         }
     }
 
-    fn changed_patient(&self, item: &ImportItem, fate: Fate, (id, to): (PatientId, u32), depth: u32) -> Planned {
+    fn changed_patient(
+        &self,
+        item: &ImportItem,
+        undo_action: UndoAction,
+        (id, to): (PatientId, u32),
+        depth: u32,
+    ) -> PlanResult {
         if let Some(cpf) = self.cpf_of(id, to)? {
             let own = patients::rows::same_person(self.view, id)?;
             for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
-                if token.unique && !own.contains(&holder) && !self.frees(holder, cpf, item, depth)? {
-                    return Ok(Fate::Leave(Left::Taken));
+                if token.unique && !own.contains(&holder) && !self.frees_cpf(holder, cpf, item, depth)? {
+                    return Ok(UndoAction::Leave(KeepReason::Taken));
                 }
             }
         }
-        Ok(self.if_allowed(Module::Patients, Action::Amend, None, fate))
+        Ok(self.if_allowed(Module::Patients, Action::Amend, None, undo_action))
     }
 
     /// Whether this undo frees `holder`'s CPF before it reaches the item `waiting`.
-    fn frees(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
+    fn frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
         let item = self.open_item(Subject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
         Ok(match self.plan_with_depth(&item, depth)? {
-            Fate::WithdrawPatient(_) => true,
-            Fate::RestorePatient { to, .. } => self.cpf_of(holder, to)? != Some(cpf),
+            UndoAction::WithdrawPatient(_) => true,
+            UndoAction::RestorePatient { to, .. } => self.cpf_of(holder, to)? != Some(cpf),
             _ => false,
         })
     }

@@ -1,9 +1,9 @@
 //! Withdraws a patient whom an import registered, once nothing else refers to the registration. Nothing is deleted.
 
 use super::rows::Subject;
-use super::standing::standing;
+use super::standing::version_and_mark;
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::consents::rows as consents;
 use crate::id::PatientId;
 use crate::images::rows::{self as images, ImageCursor};
@@ -12,7 +12,7 @@ use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::records::rows::{self as records, RecordCursor};
 use crate::row::PAGE_ROWS_MAX;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
@@ -40,14 +40,17 @@ impl Rule for WithdrawPatient {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        hold(case.import.is_some(), Field::Kind)?;
-        let (view, row) = (case.view, patients::check_active(case.view, self.0)?);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(context.import.is_some(), Field::Kind)?;
+        let view = context.view;
+        let row = patients::check_active(context.view, self.0)?;
         let is_alone = patients::rows::same_person(view, self.0)?.len() == 1;
-        if !is_alone || !all_patient_objects_match(view, self.0, &|subject| Ok(standing(view, subject)?.is_gone()))? {
+        if !is_alone
+            || !all_patient_objects_match(view, self.0, &|subject| Ok(version_and_mark(view, subject)?.is_gone()))?
+        {
             return Err(Rejection::StillInUse.into());
         }
-        Ok(Done::changed(row.version, patients::withdraw(view, case.at, self.0, row)?))
+        Ok(Effects::changed(row.version, patients::withdraw(view, context.at, self.0, row)?))
     }
 }
 
@@ -57,7 +60,8 @@ pub(super) fn all_patient_objects_match(
     patient: PatientId,
     fits: &dyn Fn(Subject) -> Result<bool, ViewFault>,
 ) -> Result<bool, ViewFault> {
-    let (order, limit) = (Order::Ascending, PAGE_ROWS_MAX);
+    let order = Order::Ascending;
+    let limit = PAGE_ROWS_MAX;
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let bookings = |after| {
         let page = agenda::agenda(view, AgendaOwner::Patient(patient), ever, AgendaFilter::All, after, limit)?;

@@ -3,12 +3,12 @@
 use super::rows::{self, KeyOwner, WrappedKey};
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::view::{Changes, View, ViewFault};
 use minicbor::bytes::ByteVec;
 
 /// Rejects a data key that is wrapped under an unknown epoch, because nobody could ever unwrap it.
-pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), Stop> {
+pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), RuleError> {
     if key.frame.0.is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)? {
         return Err(Rejection::Invalid { field: Field::Content }.into());
     }

@@ -3,13 +3,13 @@
 use super::rows::{
     self, HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, NodeMaintenance, Pause, Schedule,
 };
-use crate::bounds::{reason, times};
+use crate::bounds::{check_times, reason};
 use crate::id::{ActorId, NodeId};
 use crate::level::{LEVEL_8, LEVEL_FIRST};
 use crate::members;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -115,25 +115,29 @@ impl Rule for Leadership {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if self.to != case.via {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if self.to != context.via {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
-        if let Some(row) = rows::leadership(case.view, self.term)? {
+        if let Some(row) = rows::leadership(context.view, self.term)? {
             let same = row.told.to == self.to;
-            return if same { Ok(Done::unchanged(0)) } else { Err(Rejection::Invalid { field: Field::Node }.into()) };
+            return if same {
+                Ok(Effects::unchanged(0))
+            } else {
+                Err(Rejection::Invalid { field: Field::Node }.into())
+            };
         }
-        let kept = rows::leaderships(case.view, HISTORY_MAX)?;
+        let kept = rows::leaderships(context.view, HISTORY_MAX)?;
         let full = kept.len() >= HISTORY_MAX;
         if full && kept.last().is_some_and(|oldest| self.term < oldest.told.term) {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         if let Some(oldest) = kept.last().filter(|_| full) {
             delete(&mut changes, rows::leadership_key(oldest.told.term));
         }
-        let mut row = LeadershipRow { told: *self, at: case.at, reason: String::new(), by: None };
-        if let Some(handover) = rows::handover(case.view)?.filter(|handover| handover.term < self.term) {
+        let mut row = LeadershipRow { told: *self, at: context.at, reason: String::new(), by: None };
+        if let Some(handover) = rows::handover(context.view)?.filter(|handover| handover.term < self.term) {
             // The handover's term is over, so its row is deleted even if the handover failed or named another node.
             delete(&mut changes, rows::handover_key());
             if handover.to == self.to && matches!(self.kind, LeadKind::Planned | LeadKind::Forced) {
@@ -143,13 +147,13 @@ impl Rule for Leadership {
             }
         }
         if row.told.cause == LeadCause::Scheduled {
-            let policy = rows::lead_policy(case.view)?;
+            let policy = rows::lead_policy(context.view)?;
             if policy.schedule.is_some() {
                 put(&mut changes, rows::lead_policy_key(), &LeadPolicy { schedule: None, ..policy });
             }
         }
         put(&mut changes, rows::leadership_key(self.term), &row);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -170,13 +174,15 @@ impl Rule for BeginHandover<'_> {
         reason(self.reason)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (to, term, cause) = (*self.to, *self.term, *self.cause);
-        may_lead(case.view, to, case.at)?;
-        let row = HandoverRow { to, term, cause, reason: self.reason.to_owned(), by: case.actor.id, at: case.at };
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let to = *self.to;
+        let term = *self.term;
+        let cause = *self.cause;
+        may_lead(context.view, to, context.at)?;
+        let row = HandoverRow { to, term, cause, reason: self.reason.to_owned(), by: context.actor.id, at: context.at };
         let mut changes = Changes::new();
         put(&mut changes, rows::handover_key(), &row);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -201,27 +207,27 @@ impl Rule for SetLead<'_> {
         match self.change {
             LeadChange::Pause { until }
             | LeadChange::StartMaintenance { until }
-            | LeadChange::StartNodeMaintenance { until, .. } => times(&[*until]),
-            LeadChange::Schedule { at, .. } => times(&[*at]),
+            | LeadChange::StartNodeMaintenance { until, .. } => check_times(&[*until]),
+            LeadChange::Schedule { at, .. } => check_times(&[*at]),
             _ => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let before = rows::lead_policy(case.view)?;
-        let after = changed(case.view, case.at, &case.actor, &before, self.change, self.reason)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let before = rows::lead_policy(context.view)?;
+        let after = changed(context.view, context.at, &context.actor, &before, self.change, self.reason)?;
         if after == before {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         put(&mut changes, rows::lead_policy_key(), &after);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
 /// Cancels the author's schedule, pause and maintenance windows. Drains and the preferred leader stay: they have no author and no
 /// end.
-pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_orders_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     let before = rows::lead_policy(edit)?;
     let mut policy = before.clone();
     policy.schedule.take_if(|schedule| schedule.by == author);
@@ -235,7 +241,7 @@ pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) 
 }
 
 /// Rejects a node that is unknown or drained.
-fn may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), Stop> {
+fn may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), RuleError> {
     known(view, node)?;
     if rows::lead_policy(view)?.is_drained(node, at) {
         return Err(Rejection::Drained { node }.into());
@@ -243,8 +249,8 @@ fn may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), Stop> 
     Ok(())
 }
 
-fn known(view: &dyn View, node: NodeId) -> Result<bool, Stop> {
-    let row = members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: What::Node })?;
+fn known(view: &dyn View, node: NodeId) -> Result<bool, RuleError> {
+    let row = members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
     Ok(row.description.keyed)
 }
 
@@ -255,7 +261,7 @@ fn changed(
     before: &LeadPolicy,
     change: &LeadChange,
     reason: &str,
-) -> Result<LeadPolicy, Stop> {
+) -> Result<LeadPolicy, RuleError> {
     let mut policy = before.clone();
     let pause = |until: ClusterTime| {
         within(at, until, PAUSE_MS_MAX)?;

@@ -1,12 +1,12 @@
 //! Commands by which a unit reports its lock, and a person blocks or allows the automatic unlocking of a server.
 
 use super::rows::{self, Lock, LockRow, Order};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::NodeId;
 use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::delete;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -32,18 +32,21 @@ impl Rule for NoteLock {
     fn check_limits(&self) -> Result<(), Rejection> {
         let Some(Lock { keepers, operators, .. }) = &self.0 else { return Ok(()) };
         let are_short = operators.iter().all(|identity| identity.len() <= IDENTITY_BYTES_MAX);
-        hold(are_short && keepers.len().max(operators.len()) <= LIST_MAX, Field::Content)
+        require(are_short && keepers.len().max(operators.len()) <= LIST_MAX, Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(lock) = self.0.clone() else {
             let mut changes = Changes::new();
-            delete(&mut changes, rows::lock_key(case.via));
-            return Ok(Done::changed(0, changes));
+            delete(&mut changes, rows::lock_key(context.via));
+            return Ok(Effects::changed(0, changes));
         };
         // After a restore, a new server may have the node id of a stolen one.
-        let same = rows::lock(case.view, case.via)?.filter(|row| row.lock.key == lock.key);
-        Ok(Done::row(rows::lock_key(case.via), &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() }))
+        let same = rows::lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
+        Ok(Effects::row(
+            rows::lock_key(context.via),
+            &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() },
+        ))
     }
 }
 
@@ -78,14 +81,14 @@ impl Rule for OrderLock {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if case.actor.role != self.by {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if context.actor.role != self.by {
             return Err(Rejection::Denied.into());
         }
-        let row = rows::lock(case.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
+        let row = rows::lock(context.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
         if row.order >= self.order {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
-        Ok(Done::row(rows::lock_key(self.node), &LockRow { order: self.order, ..row }))
+        Ok(Effects::row(rows::lock_key(self.node), &LockRow { order: self.order, ..row }))
     }
 }

@@ -7,7 +7,7 @@
 use crate::level::{LEVEL_5, level};
 use crate::outcome::Rejection;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
-use crate::rule::Stop;
+use crate::rule::RuleError;
 use crate::view::{Order, View, ViewFault};
 
 /// Data in this country needs no legal basis for a transfer.
@@ -35,7 +35,7 @@ pub(crate) fn is_country(text: &str) -> bool {
 }
 
 /// Below level 5 nobody can record a basis, so every country passes.
-pub(crate) fn check_basis(view: &dyn View, country: &str) -> Result<(), Stop> {
+pub(crate) fn check_basis(view: &dyn View, country: &str) -> Result<(), RuleError> {
     if country == HOME_COUNTRY || level(view)? < LEVEL_5 || basis(view, country)?.is_some() {
         return Ok(());
     }

@@ -4,14 +4,14 @@
 //! may repeat: a damaged node rejoins under its name with a new id.
 
 use super::abroad::{check_basis, is_country};
-use super::rows::{self, Replacement, Standing, StandingRow};
-use crate::bounds::{contents, hold, ids, is_name, times};
+use super::rows::{self, DesiredRole, DesiredRoleRow, Replacement};
+use crate::bounds::{check_contents, check_ids, check_times, is_name, require};
 use crate::id::{ActorId, ClusterId, NodeId};
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
 use crate::level::{self, LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -52,16 +52,16 @@ impl Rule for CreateCluster<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
-        ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
-        hold(is_name(self.name), Field::Slug)?;
-        contents(&[self.recovery_slot, self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
+        require(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
+        check_ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
+        require(is_name(self.name), Field::Slug)?;
+        check_contents(&[self.recovery_slot, self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
         check_description(self.first_node)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = *self;
-        if rows::cluster(case.view)?.is_some() {
+        if rows::cluster(context.view)?.is_some() {
             return Err(Rejection::WrongClusterState.into());
         }
         let frames = [recovery_slot, epoch_key, &search_key.frame, &tag_key.frame];
@@ -72,13 +72,13 @@ impl Rule for CreateCluster<'_> {
         let row = ClusterRow {
             cluster_id: *self.cluster_id,
             name: self.name.to_owned(),
-            created_at: case.at,
+            created_at: context.at,
             next_node: NodeId(2),
             epoch: search_key.epoch,
             recoveries: None,
         };
         // The first node generated the root key, so it already has it.
-        let node = NodeRow { description: first_node.clone(), joined_at: case.at, root_handed: first_node.keyed };
+        let node = NodeRow { description: first_node.clone(), joined_at: context.at, root_handed: first_node.keyed };
         let mut changes = Changes::new();
         put(&mut changes, rows::cluster_key(), &row);
         put(&mut changes, recovery_slot_key(), recovery_slot);
@@ -87,10 +87,10 @@ impl Rule for CreateCluster<'_> {
         put(&mut changes, data_key_key(KeyOwner::ContentTag), tag_key);
         put(&mut changes, rows::node_key(first), &node);
         if let Some(level) = *self.level {
-            let row = LevelRow { level, raised_at: case.at, by: case.actor.id, reason: String::new() };
+            let row = LevelRow { level, raised_at: context.at, by: context.actor.id, reason: String::new() };
             put(&mut changes, level::level_key(), &row);
         }
-        Ok(Done { node: Some(first), ..Done::changed(0, changes) })
+        Ok(Effects { node: Some(first), ..Effects::changed(0, changes) })
     }
 }
 
@@ -108,26 +108,29 @@ impl Rule for CreateJoinToken<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        times(&[*self.not_after])
+        check_times(&[*self.not_after])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (token, not_after, keyed, voter) = (*self.token, *self.not_after, *self.keyed, *self.voter);
-        create_token(case, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let token = *self.token;
+        let not_after = *self.not_after;
+        let keyed = *self.keyed;
+        let voter = *self.voter;
+        create_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
     }
 }
 
 /// Stores a join token, and deletes some expired ones.
-pub(super) fn create_token(case: &Case<'_>, token: JoinTokenRow) -> Ruling {
-    let token = JoinTokenRow { made_by: (level::level(case.view)? >= LEVEL_8).then_some(case.actor.id), ..token };
-    if let Some(row) = rows::join_token(case.view, &token.token)? {
-        return if row == token { Ok(Done::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
+pub(super) fn create_token(context: &RuleContext<'_>, token: JoinTokenRow) -> RuleResult {
+    let token = JoinTokenRow { made_by: (level::level(context.view)? >= LEVEL_8).then_some(context.actor.id), ..token };
+    if let Some(row) = rows::join_token(context.view, &token.token)? {
+        return if row == token { Ok(Effects::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
     }
-    if token.not_after < case.at {
+    if token.not_after < context.at {
         return Err(Rejection::TokenRefused.into());
     }
-    let unspent = rows::join_tokens(case.view, TOKENS_MAX)?;
-    let outdated = unspent.iter().filter(|row| row.not_after < case.at).take(PURGED_TOKENS_MAX);
+    let unspent = rows::join_tokens(context.view, TOKENS_MAX)?;
+    let outdated = unspent.iter().filter(|row| row.not_after < context.at).take(PURGED_TOKENS_MAX);
     let mut changes = Changes::new();
     for row in outdated {
         delete(&mut changes, rows::join_token_key(&row.token));
@@ -136,10 +139,10 @@ pub(super) fn create_token(case: &Case<'_>, token: JoinTokenRow) -> Ruling {
         return Err(Rejection::TokenRefused.into());
     }
     put(&mut changes, rows::join_token_key(&token.token), &token);
-    Ok(Done::changed(0, changes))
+    Ok(Effects::changed(0, changes))
 }
 
-pub(crate) fn end_join_tokens_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     let theirs = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
     theirs.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
     Ok(())
@@ -167,18 +170,18 @@ impl Rule for RedeemJoinToken<'_> {
         check_description(self.node)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Self { token, node, level } = *self;
-        let cluster = rows::cluster(case.view)?.ok_or(Rejection::WrongClusterState)?;
-        let row = rows::join_token(case.view, token)?.ok_or(Rejection::TokenRefused)?;
-        if row.not_after < case.at {
+        let cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
+        let row = rows::join_token(context.view, token)?.ok_or(Rejection::TokenRefused)?;
+        if row.not_after < context.at {
             return Err(Rejection::TokenRefused.into());
         }
-        let needs = level::level(case.view)?;
+        let needs = level::level(context.view)?;
         if level.unwrap_or(LEVEL_FIRST) < needs {
             return Err(Rejection::ProgramTooOld { needs }.into());
         }
-        check_basis(case.view, &node.country)?;
+        check_basis(context.view, &node.country)?;
         let id = cluster.next_node;
         let description =
             NodeDescription { keyed: node.keyed && row.keyed, voter: node.voter && row.voter, ..node.clone() };
@@ -186,14 +189,15 @@ impl Rule for RedeemJoinToken<'_> {
         let mut changes = Changes::new();
         if let Some(Replacement { node: old, by, reason }) = row.replaces {
             // The replacement is a learner until the leader reports that it has caught up.
-            let (standing, replaces) = (Standing::Learner, Some(old));
-            let row = StandingRow { standing, changed_at: case.at, by, reason, replaces };
-            put(&mut changes, rows::standing_key(id), &row);
+            let standing = DesiredRole::Learner;
+            let replaces = Some(old);
+            let row = DesiredRoleRow { standing, changed_at: context.at, by, reason, replaces };
+            put(&mut changes, rows::desired_role_key(id), &row);
         }
         delete(&mut changes, rows::join_token_key(token));
-        put(&mut changes, rows::node_key(id), &NodeRow { description, joined_at: case.at, root_handed: false });
+        put(&mut changes, rows::node_key(id), &NodeRow { description, joined_at: context.at, root_handed: false });
         put(&mut changes, rows::cluster_key(), &ClusterRow { next_node, ..cluster });
-        Ok(Done { node: Some(id), ..Done::changed(0, changes) })
+        Ok(Effects { node: Some(id), ..Effects::changed(0, changes) })
     }
 }
 
@@ -212,25 +216,25 @@ impl Rule for NoteRootHanded<'_> {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.node;
-        let mut row = rows::node(case.view, id)?.ok_or(Rejection::Unknown { what: What::Node })?;
+        let mut row = rows::node(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         if !row.description.keyed {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
         if row.root_handed {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         row.root_handed = true;
         let mut changes = Changes::new();
         put(&mut changes, rows::node_key(id), &row);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
 fn check_description(node: &NodeDescription) -> Result<(), Rejection> {
     let names = is_name(&node.name) && is_name(&node.site) && is_name(&node.medium);
-    hold(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
+    require(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
 }
 
 /// Checks the form `host:port`, but not whether the host is reachable.

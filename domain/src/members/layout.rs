@@ -13,13 +13,13 @@
 use super::cluster::{self, create_token};
 use super::rows::{self, Amount, JoinTokenRow, NODES_MAX};
 use super::stores::retire;
-use crate::bounds::{hold, operators_reason, times};
+use crate::bounds::{check_times, operators_reason, require};
 use crate::id::NodeId;
 use crate::level::{LEVEL_7, LEVEL_8, LEVEL_FIRST, level};
 use crate::notices::{Sensitive, announce};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{delete, put};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -27,10 +27,10 @@ use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-pub use super::rows::{LayoutRow, MemberChange, Replacement, Standing, StandingRow};
+pub use super::rows::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, Replacement};
 pub use super::standings::{
-    Preview, Standings, VOTERS_SAFE_MIN, after, exit, is_removed, leaving, preview, standings, staying_sites, units,
-    voters,
+    DesiredRoles, Preview, VOTERS_SAFE_MIN, after, departure_role, is_removed, leaving, preview, standings,
+    staying_sites, units, voters,
 };
 
 /// The limit on membership changes in one command, and on staged changes.
@@ -50,34 +50,34 @@ impl Rule for ChangeMembers<'_> {
     }
 
     fn level(&self) -> u32 {
-        if self.changes.iter().any(|change| change.to == Standing::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
+        if self.changes.iter().any(|change| change.to == DesiredRole::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.changes.len() <= CHANGES_MAX, Field::Node)?;
+        require(self.changes.len() <= CHANGES_MAX, Field::Node)?;
         operators_reason(self.reason)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let changes = self.changes;
         let is_staged = changes.is_empty();
         let Preview { layout, before, after: wanted } =
-            preview(case.view, changes, *self.version, *self.allow_fewer_voters)??;
+            preview(context.view, changes, *self.version, *self.allow_fewer_voters)??;
         let decided: Vec<MemberChange> = wanted
             .iter()
             .filter(|(node, to)| before.get(node) != Some(to))
             .map(|(node, to)| MemberChange { node: *node, to: *to })
             .collect();
         if decided.is_empty() && !is_staged {
-            return Ok(Done::unchanged(layout.version));
+            return Ok(Effects::unchanged(layout.version));
         }
         let mut rows_changed = Changes::new();
         for change in &decided {
-            set_standing(case, *change, self.reason, &mut rows_changed)?;
+            set_desired_role(context, *change, self.reason, &mut rows_changed)?;
         }
         let staged = if is_staged { Vec::new() } else { kept(&layout.staged, &wanted) };
         let version = put_layout(&mut rows_changed, LayoutRow { staged, ..layout });
-        Ok(about(Done::changed(version, rows_changed), &decided))
+        Ok(with_affected_nodes(Effects::changed(version, rows_changed), &decided))
     }
 }
 
@@ -93,17 +93,17 @@ impl Rule for StageLayout<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.changes.len() <= CHANGES_MAX, Field::Node)
+        require(self.changes.len() <= CHANGES_MAX, Field::Node)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let changes = self.changes;
-        let layout = rows::layout(case.view)?;
+        let layout = rows::layout(context.view)?;
         if *self.seen_version != layout.version {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
-        let now = standings(case.view)?;
-        let mut staged: BTreeMap<NodeId, Standing> = BTreeMap::new();
+        let now = standings(context.view)?;
+        let mut staged: BTreeMap<NodeId, DesiredRole> = BTreeMap::new();
         if !changes.is_empty() {
             staged.extend(layout.staged.iter().map(|change| (change.node, change.to)));
             staged.extend(changes.iter().map(|change| (change.node, change.to)));
@@ -113,15 +113,15 @@ impl Rule for StageLayout<'_> {
         let staged: Vec<MemberChange> =
             staged.into_iter().filter(|change| now.get(&change.node) != wanted.get(&change.node)).collect();
         if staged == layout.staged {
-            return Ok(Done::unchanged(layout.version));
+            return Ok(Effects::unchanged(layout.version));
         }
         if staged.len() > CHANGES_MAX {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
         let mut changed = Changes::new();
-        let by = Some(case.actor.id);
+        let by = Some(context.actor.id);
         let version = put_layout(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
-        Ok(about(Done::changed(version, changed), changes))
+        Ok(with_affected_nodes(Effects::changed(version, changed), changes))
     }
 }
 
@@ -139,34 +139,36 @@ impl Rule for PlanReplacement<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        times(&[*self.not_after])?;
+        check_times(&[*self.not_after])?;
         operators_reason(self.reason)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (token, node) = (*self.token, *self.node);
-        let standings = standings(case.view)?;
-        let standing = *standings.get(&node).ok_or(Rejection::Unknown { what: What::Node })?;
-        if standing == Standing::Removed {
+        let standings = standings(context.view)?;
+        let standing = *standings.get(&node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        if standing == DesiredRole::Removed {
             return Err(Rejection::NodeRemoved.into());
         }
-        let under_way = rows::standings(case.view, NODES_MAX)?
+        let under_way = rows::desired_roles(context.view, NODES_MAX)?
             .iter()
-            .any(|(_, row)| row.replaces == Some(node) && row.standing != Standing::Removed);
+            .any(|(_, row)| row.replaces == Some(node) && row.standing != DesiredRole::Removed);
         if under_way {
             return Err(Rejection::ReplacementUnderWay.into());
         }
-        let described = rows::node(case.view, node)?.ok_or(Rejection::Unknown { what: What::Node })?.description;
-        let replaces = Some(Replacement { node, by: case.actor.id, reason: self.reason.to_owned() });
-        let (keyed, voter) = (described.keyed, standing == Standing::Voter);
+        let described =
+            rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
+        let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.to_owned() });
+        let keyed = described.keyed;
+        let voter = standing == DesiredRole::Voter;
         let row = JoinTokenRow { token, not_after: *self.not_after, keyed, voter, replaces, made_by: None };
-        let mut done = create_token(case, row)?;
-        for old in rows::join_tokens(case.view, cluster::TOKENS_MAX)? {
+        let mut effects = create_token(context, row)?;
+        for old in rows::join_tokens(context.view, cluster::TOKENS_MAX)? {
             if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {
-                delete(&mut done.changes, rows::join_token_key(&old.token));
+                delete(&mut effects.changes, rows::join_token_key(&old.token));
             }
         }
-        Ok(done)
+        Ok(effects)
     }
 }
 
@@ -187,32 +189,33 @@ impl Rule for SucceedMember<'_> {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (old, new) = (*self.old, *self.new);
-        let standings = standings(case.view)?;
-        let unknown = Rejection::Unknown { what: What::Node };
-        let (is, of_new) = (*standings.get(&old).ok_or(unknown.clone())?, *standings.get(&new).ok_or(unknown)?);
-        let layout = rows::layout(case.view)?;
-        if matches!(is, Standing::Leaving | Standing::Removed) || old == new {
-            return Ok(Done::unchanged(layout.version));
+        let standings = standings(context.view)?;
+        let unknown = Rejection::Unknown { what: ObjectKind::Node };
+        let is = *standings.get(&old).ok_or(unknown.clone())?;
+        let of_new = *standings.get(&new).ok_or(unknown)?;
+        let layout = rows::layout(context.view)?;
+        if matches!(is, DesiredRole::Leaving | DesiredRole::Removed) || old == new {
+            return Ok(Effects::unchanged(layout.version));
         }
-        if matches!(of_new, Standing::Leaving | Standing::Removed) {
+        if matches!(of_new, DesiredRole::Leaving | DesiredRole::Removed) {
             return Err(Rejection::NodeRemoved.into());
         }
-        let of_old = if *self.keep_old { Standing::Learner } else { exit(case.view)? };
-        let takes = if is == Standing::Voter { Standing::Voter } else { of_new };
+        let of_old = if *self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
+        let takes = if is == DesiredRole::Voter { DesiredRole::Voter } else { of_new };
         let decided = [MemberChange { node: new, to: takes }, MemberChange { node: old, to: of_old }];
-        let reason = rows::standing(case.view, new)?.map(|row| row.reason).unwrap_or_default();
+        let reason = rows::desired_role(context.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
-        if *self.keep_old && is == Standing::Voter && level(case.view)? >= LEVEL_7 {
-            announce(case, &mut changed, Sensitive::VoteMoved)?;
+        if *self.keep_old && is == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
+            announce(context, &mut changed, Sensitive::VoteMoved)?;
         }
         for change in decided {
-            set_standing(case, change, &reason, &mut changed)?;
+            set_desired_role(context, change, &reason, &mut changed)?;
         }
         let staged = kept(&layout.staged, &after(&standings, &decided)?);
         let version = put_layout(&mut changed, LayoutRow { staged, ..layout });
-        Ok(about(Done::changed(version, changed), &decided))
+        Ok(with_affected_nodes(Effects::changed(version, changed), &decided))
     }
 }
 
@@ -254,52 +257,63 @@ impl Rule for ReleaseMember {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let layout = rows::layout(case.view)?;
-        let leaving = rows::standing(case.view, self.node)?.filter(|row| row.standing == Standing::Leaving);
-        let Some(row) = leaving else { return Ok(Done::unchanged(layout.version)) };
-        if *self != Self::of(case.view, self.node)? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let layout = rows::layout(context.view)?;
+        let leaving = rows::desired_role(context.view, self.node)?.filter(|row| row.standing == DesiredRole::Leaving);
+        let Some(row) = leaving else { return Ok(Effects::unchanged(layout.version)) };
+        if *self != Self::of(context.view, self.node)? {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
         let mut changes = Changes::new();
-        put_standing(
-            case,
+        put_desired_role(
+            context,
             self.node,
-            StandingRow { standing: Standing::Removed, changed_at: case.at, ..row },
+            DesiredRoleRow { standing: DesiredRole::Removed, changed_at: context.at, ..row },
             &mut changes,
         )?;
         let version = put_layout(&mut changes, layout);
-        Ok(Done::changed(version, changes))
+        Ok(Effects::changed(version, changes))
     }
 }
 
-fn set_standing(case: &Case<'_>, change: MemberChange, reason: &str, changes: &mut Changes) -> Result<(), ViewFault> {
-    let before = rows::standing(case.view, change.node)?;
-    let row = StandingRow {
+fn set_desired_role(
+    context: &RuleContext<'_>,
+    change: MemberChange,
+    reason: &str,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    let before = rows::desired_role(context.view, change.node)?;
+    let row = DesiredRoleRow {
         standing: change.to,
-        changed_at: case.at,
-        by: case.actor.id,
+        changed_at: context.at,
+        by: context.actor.id,
         reason: reason.to_owned(),
         replaces: before.and_then(|row| row.replaces),
     };
-    put_standing(case, change.node, row, changes)
+    put_desired_role(context, change.node, row, changes)
 }
 
 /// Writes the standing. If the node is removed, also retires its chunk directory.
-fn put_standing(case: &Case<'_>, node: NodeId, row: StandingRow, changes: &mut Changes) -> Result<(), ViewFault> {
-    put(changes, rows::standing_key(node), &row);
-    if row.standing == Standing::Removed
-        && let Some(store) = rows::live_store(case.view, node)?
+fn put_desired_role(
+    context: &RuleContext<'_>,
+    node: NodeId,
+    row: DesiredRoleRow,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    put(changes, rows::desired_role_key(node), &row);
+    if row.standing == DesiredRole::Removed
+        && let Some(store) = rows::live_store(context.view, node)?
     {
-        retire(case, changes, node, store);
+        retire(context, changes, node, store);
     }
     Ok(())
 }
 
 /// Returns the staged changes that would still change a standing.
-fn kept(staged: &[MemberChange], now: &Standings) -> Vec<MemberChange> {
-    let changes =
-        |change: &&MemberChange| now.get(&change.node).is_some_and(|is| *is != Standing::Removed && *is != change.to);
+fn kept(staged: &[MemberChange], now: &DesiredRoles) -> Vec<MemberChange> {
+    let changes = |change: &&MemberChange| {
+        now.get(&change.node).is_some_and(|is| *is != DesiredRole::Removed && *is != change.to)
+    };
     staged.iter().filter(changes).copied().collect()
 }
 
@@ -310,8 +324,12 @@ fn put_layout(changes: &mut Changes, layout: LayoutRow) -> u32 {
 }
 
 /// Adds an audit trail entry for each changed node.
-fn about(done: Done, changes: &[MemberChange]) -> Done {
-    let of =
-        |change: &MemberChange| About { object: Object::Node(change.node), patient: None, unit: None, version: None };
-    Done { about: changes.iter().map(of).collect(), ..done }
+fn with_affected_nodes(effects: Effects, changes: &[MemberChange]) -> Effects {
+    let of = |change: &MemberChange| AffectedObject {
+        object: Object::Node(change.node),
+        patient: None,
+        unit: None,
+        version: None,
+    };
+    Effects { about: changes.iter().map(of).collect(), ..effects }
 }

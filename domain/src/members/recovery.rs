@@ -6,11 +6,11 @@
 
 use super::rows::{self, StoreRow};
 use super::stores::retire;
-use crate::bounds::{MEMBERS_MAX, hold};
+use crate::bounds::{MEMBERS_MAX, require};
 use crate::id::NodeId;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 
@@ -49,34 +49,34 @@ impl Rule for Recovery {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let counts = [self.kept.len(), self.dropped_voters.len()];
-        hold(!self.kept.is_empty() && counts.iter().all(|count| *count <= MEMBERS_MAX), Field::Node)
+        require(!self.kept.is_empty() && counts.iter().all(|count| *count <= MEMBERS_MAX), Field::Node)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut cluster = rows::cluster(case.view)?.ok_or(Rejection::WrongClusterState)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         if self.incarnation <= cluster.incarnation() {
             return Err(Rejection::WrongClusterState.into());
         }
-        if !self.kept.contains(&case.via) {
+        if !self.kept.contains(&context.via) {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
         for kept in &self.kept {
-            if rows::node(case.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
-                return Err(Rejection::Unknown { what: What::Node }.into());
+            if rows::node(context.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
+                return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
             }
         }
         let mut changes = Changes::new();
-        for (node, row) in stores_of_others(case.view, &self.kept)? {
-            retire(case, &mut changes, node, row);
+        for (node, row) in stores_of_others(context.view, &self.kept)? {
+            retire(context, &mut changes, node, row);
         }
-        let row = RecoveryRow { recovery: self.clone(), at: case.at, next_node: cluster.next_node };
+        let row = RecoveryRow { recovery: self.clone(), at: context.at, next_node: cluster.next_node };
         let recoveries = cluster.recoveries.get_or_insert_default();
         if recoveries.len() >= RECOVERIES_MAX {
             recoveries.remove(0);
         }
         recoveries.push(row);
         put(&mut changes, rows::cluster_key(), &cluster);
-        Ok(Done::changed(self.incarnation, changes))
+        Ok(Effects::changed(self.incarnation, changes))
     }
 }
 

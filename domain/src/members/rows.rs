@@ -137,7 +137,7 @@ pub struct RecoveryRow {
 /// A node's desired role in the membership.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
-pub enum Standing {
+pub enum DesiredRole {
     /// A member that votes.
     #[n(0)]
     Voter,
@@ -158,14 +158,14 @@ pub struct MemberChange {
     #[n(0)]
     pub node: NodeId,
     #[n(1)]
-    pub to: Standing,
+    pub to: DesiredRole,
 }
 
 /// The latest decision on a node's standing after it joined.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct StandingRow {
+pub struct DesiredRoleRow {
     #[n(0)]
-    pub standing: Standing,
+    pub standing: DesiredRole,
     #[n(1)]
     pub changed_at: ClusterTime,
     #[n(2)]
@@ -253,17 +253,17 @@ pub fn join_tokens(view: &dyn View, limit: usize) -> Result<Vec<JoinTokenRow>, V
     found.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
-pub fn standing_key(node: NodeId) -> Vec<u8> {
+pub fn desired_role_key(node: NodeId) -> Vec<u8> {
     key(prefix::STANDING, &[&node.0.to_be_bytes()])
 }
 
 /// Returns the latest decision on a node's standing. `None` means that the node keeps the role with which it joined.
-pub fn standing(view: &dyn View, node: NodeId) -> Result<Option<StandingRow>, ViewFault> {
-    read(view, &standing_key(node))
+pub fn desired_role(view: &dyn View, node: NodeId) -> Result<Option<DesiredRoleRow>, ViewFault> {
+    read(view, &desired_role_key(node))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided standings, in node id order.
-pub fn standings(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, StandingRow)>, ViewFault> {
+pub fn desired_roles(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, DesiredRoleRow)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::STANDING, &[]));
     let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()

@@ -1,9 +1,9 @@
 //! Computes every node's desired standing from the rows, and previews membership changes.
 
-use super::rows::{self, LayoutRow, MemberChange, NODES_MAX, NodeRow, Standing, StandingRow};
+use super::rows::{self, DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, NODES_MAX, NodeRow};
 use crate::id::NodeId;
 use crate::level::{LEVEL_8, level};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,23 +12,23 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const VOTERS_SAFE_MIN: usize = 3;
 
 /// The desired standing of every node that ever joined.
-pub type Standings = BTreeMap<NodeId, Standing>;
+pub type DesiredRoles = BTreeMap<NodeId, DesiredRole>;
 
 /// Returns the desired standing of every node that ever joined: the latest decision, or else the role that the node requested and
 /// its token allowed. Nodes that a quorum recovery dropped count as removed.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
+pub fn standings(view: &dyn View) -> Result<DesiredRoles, ViewFault> {
     let cluster = rows::cluster(view)?;
-    let decided: BTreeMap<NodeId, StandingRow> = rows::standings(view, NODES_MAX)?.into_iter().collect();
+    let decided: BTreeMap<NodeId, DesiredRoleRow> = rows::desired_roles(view, NODES_MAX)?.into_iter().collect();
     let nodes = rows::every_node(view)?;
     let standing = |id: &NodeId, row: &NodeRow| {
         if cluster.as_ref().is_some_and(|cluster| cluster.dropped_by_recovery(*id)) {
-            return Standing::Removed;
+            return DesiredRole::Removed;
         }
-        let asked = if row.description.voter { Standing::Voter } else { Standing::Learner };
-        decided.get(id).map_or(asked, |row| row.standing)
+        let role_at_join = if row.description.voter { DesiredRole::Voter } else { DesiredRole::Learner };
+        decided.get(id).map_or(role_at_join, |row| row.standing)
     };
     Ok(nodes.iter().map(|(id, row)| (*id, standing(id, row))).collect())
 }
@@ -38,7 +38,7 @@ pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
 /// # Errors
 /// The rows cannot be read.
 pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
-    let decided = rows::standing(view, node)?.is_some_and(|row| row.standing == Standing::Removed);
+    let decided = rows::desired_role(view, node)?.is_some_and(|row| row.standing == DesiredRole::Removed);
     Ok(decided || rows::cluster(view)?.is_some_and(|cluster| cluster.dropped_by_recovery(node)))
 }
 
@@ -49,15 +49,15 @@ pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
 pub fn units(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
     let standings = standings(view)?;
     let keyed = rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id);
-    Ok(keyed.filter(|id| standings.get(id) != Some(&Standing::Removed)).collect())
+    Ok(keyed.filter(|id| standings.get(id) != Some(&DesiredRole::Removed)).collect())
 }
 
 /// Returns the standing that a departing member gets first. Binaries below level 8 do not know `Leaving`.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn exit(view: &dyn View) -> Result<Standing, ViewFault> {
-    Ok(if level(view)? >= LEVEL_8 { Standing::Leaving } else { Standing::Removed })
+pub fn departure_role(view: &dyn View) -> Result<DesiredRole, ViewFault> {
+    Ok(if level(view)? >= LEVEL_8 { DesiredRole::Leaving } else { DesiredRole::Removed })
 }
 
 /// The members whose files must reach other nodes, and since when: those that are leaving, and those whose replacement has
@@ -67,10 +67,10 @@ pub fn exit(view: &dyn View) -> Result<Standing, ViewFault> {
 /// The rows cannot be read.
 pub fn leaving(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>, ViewFault> {
     let mut leaving = BTreeMap::new();
-    for (node, row) in rows::standings(view, NODES_MAX)? {
+    for (node, row) in rows::desired_roles(view, NODES_MAX)? {
         let goes = match (row.standing, row.replaces) {
-            (Standing::Leaving, _) => node,
-            (Standing::Learner, Some(old)) if rows::live_store(view, node)?.is_some() => old,
+            (DesiredRole::Leaving, _) => node,
+            (DesiredRole::Learner, Some(old)) if rows::live_store(view, node)?.is_some() => old,
             _ => continue,
         };
         if !is_removed(view, goes)? {
@@ -86,25 +86,25 @@ pub fn leaving(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>, ViewFau
 /// The rows cannot be read.
 pub fn staying_sites(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
     let (standings, leaving) = (standings(view)?, leaving(view)?);
-    let stays = |node: &NodeId| standings.get(node) != Some(&Standing::Removed) && !leaving.contains_key(node);
+    let stays = |node: &NodeId| standings.get(node) != Some(&DesiredRole::Removed) && !leaving.contains_key(node);
     let nodes = rows::every_node(view)?.into_iter().filter(|(node, _)| stays(node));
     Ok(nodes.map(|(node, row)| (node, row.description.site)).collect())
 }
 
 /// Counts the desired voters.
-pub fn voters(standings: &Standings) -> usize {
-    standings.values().filter(|standing| **standing == Standing::Voter).count()
+pub fn voters(standings: &DesiredRoles) -> usize {
+    standings.values().filter(|standing| **standing == DesiredRole::Voter).count()
 }
 
 /// Returns `standings` with `changes` applied.
 ///
 /// # Errors
 /// A change names an unknown or removed node.
-pub fn after(standings: &Standings, changes: &[MemberChange]) -> Result<Standings, Rejection> {
+pub fn after(standings: &DesiredRoles, changes: &[MemberChange]) -> Result<DesiredRoles, Rejection> {
     let mut after = standings.clone();
     for change in changes {
-        let standing = after.get_mut(&change.node).ok_or(Rejection::Unknown { what: What::Node })?;
-        if *standing == Standing::Removed && change.to != Standing::Removed {
+        let standing = after.get_mut(&change.node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        if *standing == DesiredRole::Removed && change.to != DesiredRole::Removed {
             return Err(Rejection::NodeRemoved);
         }
         *standing = change.to;
@@ -117,8 +117,8 @@ pub fn after(standings: &Standings, changes: &[MemberChange]) -> Result<Standing
 pub struct Preview {
     /// The layout before the change.
     pub layout: LayoutRow,
-    pub before: Standings,
-    pub after: Standings,
+    pub before: DesiredRoles,
+    pub after: DesiredRoles,
 }
 
 /// Returns the effect that [`crate::Command::ChangeMembers`] would have now, or its rejection.

@@ -3,11 +3,11 @@
 
 use super::rows::{self, Amount, StoreRow};
 use super::standings::is_removed;
-use crate::bounds::{hold, ids, is_name};
+use crate::bounds::{check_ids, is_name, require};
 use crate::id::{DiskId, NodeId, StoreIncarnation};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 
@@ -26,23 +26,25 @@ impl Rule for RegisterStore<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.incarnation.is_nil()])?;
-        hold(is_name(self.medium), Field::Medium)
+        check_ids(&[self.incarnation.is_nil()])?;
+        require(is_name(self.medium), Field::Medium)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (node, incarnation, disk) = (*self.node, *self.incarnation, *self.disk);
-        if node != case.via {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let node = *self.node;
+        let incarnation = *self.incarnation;
+        let disk = *self.disk;
+        if node != context.via {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
-        if rows::node(case.view, node)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Node }.into());
+        if rows::node(context.view, node)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
         }
         // A removed node's copies would count, although nobody reads from that node any more.
-        if is_removed(case.view, node)? {
+        if is_removed(context.view, node)? {
             return Err(Rejection::StoreRefused.into());
         }
-        let before = rows::store(case.view, node)?;
+        let before = rows::store(context.view, node)?;
         let mut changes = Changes::new();
         let row = match before {
             Some(row) if row.incarnation == incarnation => {
@@ -50,13 +52,13 @@ impl Rule for RegisterStore<'_> {
                     return Err(Rejection::StoreRefused.into());
                 }
                 if row.disk == disk && row.medium == self.medium {
-                    return Ok(Done::unchanged(0));
+                    return Ok(Effects::unchanged(0));
                 }
                 StoreRow { disk, medium: self.medium.to_owned(), ..row }
             }
             before => {
                 // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
-                if rows::store_incarnation(case.view, incarnation)?.is_some() {
+                if rows::store_incarnation(context.view, incarnation)?.is_some() {
                     return Err(Rejection::StoreRefused.into());
                 }
                 put(&mut changes, rows::store_incarnation_key(incarnation), &node);
@@ -64,7 +66,7 @@ impl Rule for RegisterStore<'_> {
                     incarnation,
                     disk,
                     medium: self.medium.to_owned(),
-                    registered_at: case.at,
+                    registered_at: context.at,
                     retired_at: None,
                     expected: before.map(|row| row.expected).unwrap_or_default(),
                     received: Amount::default(),
@@ -72,7 +74,7 @@ impl Rule for RegisterStore<'_> {
             }
         };
         put(&mut changes, rows::store_key(node), &row);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -91,22 +93,22 @@ impl Rule for RetireStore<'_> {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::store(case.view, *self.node)?.ok_or(Rejection::Unknown { what: What::Store })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::store(context.view, *self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
         if row.incarnation != *self.incarnation {
             return Err(Rejection::StoreRefused.into());
         }
         if row.retired_at.is_some() {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        retire(case, &mut changes, *self.node, row);
-        Ok(Done::changed(0, changes))
+        retire(context, &mut changes, *self.node, row);
+        Ok(Effects::changed(0, changes))
     }
 }
 
 /// Marks the directory as retired, so that neither the directory nor its receipts count any more.
-pub(super) fn retire(case: &Case<'_>, changes: &mut Changes, node: NodeId, row: StoreRow) {
-    let row = StoreRow { retired_at: Some(case.at), received: Amount::default(), ..row };
+pub(super) fn retire(context: &RuleContext<'_>, changes: &mut Changes, node: NodeId, row: StoreRow) {
+    let row = StoreRow { retired_at: Some(context.at), received: Amount::default(), ..row };
     put(changes, rows::store_key(node), &row);
 }

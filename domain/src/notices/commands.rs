@@ -3,12 +3,12 @@
 use super::outbox::enqueue;
 use super::rows::{self, Mail, Notice, Outage};
 use super::{Incident, Sensitive, announce};
-use crate::bounds::{hold, reason, times};
+use crate::bounds::{check_times, reason, require};
 use crate::id::NodeId;
 use crate::level::{LEVEL_4, LEVEL_5, LEVEL_7};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, prefix, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -28,19 +28,20 @@ impl Rule for Outage {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        times(&[self.during.start, self.during.end])?;
+        check_times(&[self.during.start, self.during.end])?;
         if self.during.start < self.during.end { Ok(()) } else { Err(Rejection::EmptyInterval) }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        hold(self.node == case.via, Field::Node)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(self.node == context.via, Field::Node)?;
         let mut changes = Changes::new();
-        let kept = rows::outage_key(ClusterTime::saturating_from_millis(case.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
-        for (old, _) in case.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
+        let kept =
+            rows::outage_key(ClusterTime::saturating_from_millis(context.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
+        for (old, _) in context.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
             delete(&mut changes, old);
         }
         put(&mut changes, rows::outage_key(self.during.end, self.node), self);
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -54,7 +55,7 @@ impl Rule for Mail {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
+        require(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
         [&self.server, &self.user, &self.password.0, &self.from, &self.contact]
             .into_iter()
             .chain(&self.to)
@@ -62,17 +63,17 @@ impl Rule for Mail {
             .try_for_each(|line| reason(line))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let mut former = Self { contact: self.contact.clone(), ..rows::mail(case.view)? };
+        let mut former = Self { contact: self.contact.clone(), ..rows::mail(context.view)? };
         // Adding the first monitor cuts nobody off from notices, so it is not a sensitive change.
         former.monitor = former.monitor.or_else(|| self.monitor.clone());
         if !former.server.is_empty() && former != *self {
             let kind = if self.server.is_empty() { Sensitive::MailEnded } else { Sensitive::MailChanged };
-            announce(case, &mut changes, kind)?;
+            announce(context, &mut changes, kind)?;
         }
         put(&mut changes, rows::mail_key(), self);
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }
 
@@ -106,7 +107,7 @@ impl Rule for QueueNotice {
         reason(&self.incident.topic)?;
         if let Some(notice) = &self.notice {
             // Only the rules may set `change` and `former_mail`.
-            hold(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
+            require(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
             recipients(notice.served.as_deref().unwrap_or_default())?;
         }
         let texts = self
@@ -114,18 +115,18 @@ impl Rule for QueueNotice {
             .iter()
             .flat_map(|notice| [&notice.id, &notice.subject, &notice.body])
             .chain([&self.incident.title]);
-        hold(texts.map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
+        require(texts.map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        if rows::incident(case.view, &self.incident.topic)? == self.seen {
+        if rows::incident(context.view, &self.incident.topic)? == self.seen {
             put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
             if let Some(notice) = &self.notice {
-                enqueue(case.view, &mut changes, std::slice::from_ref(notice))?;
+                enqueue(context.view, &mut changes, std::slice::from_ref(notice))?;
             }
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -146,8 +147,8 @@ impl Rule for NoteSent {
         reason(&self.1)
     }
 
-    fn decide(&self, _: &Case<'_>) -> Ruling {
-        Ok(Done::unlisted(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects::unaudited(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
     }
 }
 
@@ -169,18 +170,18 @@ impl Rule for NoteServed {
         recipients(&self.2)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        if let Some(notice) = rows::notice(case.view, self.0, &self.1)? {
-            let mut served = notice.mail(&rows::mail(case.view)?).to.clone();
+        if let Some(notice) = rows::notice(context.view, self.0, &self.1)? {
+            let mut served = notice.mail(&rows::mail(context.view)?).to.clone();
             served.retain(|to| notice.has_served(to) || self.2.contains(to));
             put(&mut changes, rows::notice_key(self.0, &self.1), &Notice { served: Some(served), ..notice });
         }
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
 fn recipients(addresses: &[String]) -> Result<(), Rejection> {
-    hold(addresses.len() <= RECIPIENTS_MAX, Field::Content)?;
+    require(addresses.len() <= RECIPIENTS_MAX, Field::Content)?;
     addresses.iter().try_for_each(|address| reason(address))
 }

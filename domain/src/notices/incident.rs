@@ -28,7 +28,7 @@ pub struct Incident {
 
 /// The observed state of a topic.
 #[derive(Clone, Copy, Debug)]
-pub enum Turn<'a> {
+pub enum TopicState<'a> {
     Trouble { title: &'a str, since: ClusterTime },
     Calm { since: ClusterTime },
 }
@@ -36,14 +36,20 @@ pub enum Turn<'a> {
 impl Incident {
     /// The row that follows `last`, if a message is due. Trouble and calm both count once they have lasted `patience_ms`.
     #[must_use]
-    pub fn next(topic: &str, last: Option<&Self>, turn: Turn<'_>, now: ClusterTime, patience_ms: i64) -> Option<Self> {
+    pub fn next(
+        topic: &str,
+        last: Option<&Self>,
+        turn: TopicState<'_>,
+        now: ClusterTime,
+        patience_ms: i64,
+    ) -> Option<Self> {
         let age_ms = |since: ClusterTime| now.millis().saturating_sub(since.millis());
         match (turn, last.filter(|last| last.ended.is_none())) {
-            (Turn::Trouble { title, since }, None) if age_ms(since) >= patience_ms => {
+            (TopicState::Trouble { title, since }, None) if age_ms(since) >= patience_ms => {
                 let is_relapse = last.and_then(|last| last.ended).is_some_and(|ended| age_ms(ended) < RELAPSE_MS);
                 Some(Self { topic: topic.to_owned(), title: title.to_owned(), since, ended: None, is_relapse })
             }
-            (Turn::Calm { since }, Some(open))
+            (TopicState::Calm { since }, Some(open))
                 if age_ms(since) >= if open.is_relapse { RELAPSE_MS } else { patience_ms } =>
             {
                 Some(Self { ended: Some(since), ..open.clone() })

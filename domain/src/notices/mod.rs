@@ -13,7 +13,7 @@ pub(crate) mod rows;
 mod sensitive;
 
 pub use commands::{NoteSent, NoteServed, QueueNotice};
-pub use incident::{Incident, Turn};
+pub use incident::{Incident, TopicState};
 pub use outages::{Stoppage, stoppages};
 pub(crate) use outbox::send;
 pub use rows::{Mail, Notice, Outage, Password, Security};

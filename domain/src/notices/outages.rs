@@ -33,7 +33,9 @@ pub fn stoppages(outages: &[Outage]) -> Vec<Stoppage> {
     let mut edges: Vec<_> =
         voters.flat_map(|(during, majority)| [(during.start, 1, majority), (during.end, -1, majority)]).collect();
     edges.sort_unstable();
-    let (mut network, mut silent, mut began) = (Vec::new(), 0, None);
+    let mut network = Vec::new();
+    let mut silent = 0;
+    let mut began = None;
     for (at, step, majority) in edges {
         silent += step;
         if silent >= majority {

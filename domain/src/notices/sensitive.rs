@@ -8,7 +8,7 @@ use super::outbox::enqueue;
 use super::rows::{self, Notice};
 use crate::level::{LEVEL_5, level};
 use crate::row::{Edit, delete, put};
-use crate::rule::Case;
+use crate::rule::RuleContext;
 use crate::terms::Role;
 use crate::time::ClusterTime;
 use crate::view::{Changes, ViewFault};
@@ -129,33 +129,33 @@ pub enum Sensitive {
 }
 
 /// Like [`announce`], but reads from and writes to `rows`, so it sees their pending changes.
-pub(crate) fn announce_in(case: &Case<'_>, rows: &mut Edit<'_>, kind: Sensitive) -> Result<(), ViewFault> {
+pub(crate) fn announce_in(context: &RuleContext<'_>, rows: &mut Edit<'_>, kind: Sensitive) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
-    announce(&Case { view: rows, ..*case }, &mut changes, kind)?;
+    announce(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
     rows.write(changes);
     Ok(())
 }
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.
-pub(crate) fn announce(case: &Case<'_>, changes: &mut Changes, kind: Sensitive) -> Result<(), ViewFault> {
-    if level(case.view)? < LEVEL_5 {
+pub(crate) fn announce(context: &RuleContext<'_>, changes: &mut Changes, kind: Sensitive) -> Result<(), ViewFault> {
+    if level(context.view)? < LEVEL_5 {
         return Ok(());
     }
-    let number = rows::sensitive_changes(case.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));
-    let change = SensitiveChange { number, at: case.at, kind, by: case.actor.role };
+    let number = rows::sensitive_changes(context.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));
+    let change = SensitiveChange { number, at: context.at, kind, by: context.actor.role };
     put(changes, rows::sensitive_change_key(number), &change);
     if number > KEPT {
         delete(changes, rows::sensitive_change_key(number - KEPT));
     }
-    let mail = rows::mail(case.view)?;
+    let mail = rows::mail(context.view)?;
     if mail.server.is_empty() {
         return Ok(());
     }
-    let id = format!("change-{number}.{}", case.at.millis());
-    let mut notices = vec![Notice { id, at: case.at, change: Some(change), ..Notice::default() }];
+    let id = format!("change-{number}.{}", context.at.millis());
+    let mut notices = vec![Notice { id, at: context.at, change: Some(change), ..Notice::default() }];
     if matches!(kind, Sensitive::MailChanged | Sensitive::MailEnded) {
         // Waiting announcements are copied to the old recipients. Otherwise a quick change of the settings would divert them.
-        let waiting = rows::outbox(case.view)?.into_iter();
+        let waiting = rows::outbox(context.view)?.into_iter();
         let diverted = waiting.filter(|notice| notice.change.is_some() && notice.former_mail.is_none());
         notices
             .extend(diverted.take(COPIES_MAX).map(|notice| Notice { id: format!("{}.{number}", notice.id), ..notice }));
@@ -163,5 +163,5 @@ pub(crate) fn announce(case: &Case<'_>, changes: &mut Changes, kind: Sensitive) 
             notice.former_mail = Some(Box::new(mail.clone()));
         }
     }
-    enqueue(case.view, changes, &notices)
+    enqueue(context.view, changes, &notices)
 }

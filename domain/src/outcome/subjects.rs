@@ -6,7 +6,7 @@ use plantao_message::Phrase;
 /// Kinds of objects, for messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-pub enum What {
+pub enum ObjectKind {
     #[n(0)]
     Unit,
     #[n(1)]
@@ -46,7 +46,7 @@ pub enum What {
     Matter,
 }
 
-impl std::fmt::Display for What {
+impl std::fmt::Display for ObjectKind {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let phrase = match self {
             Self::Unit => Phrase("rule-unit"),

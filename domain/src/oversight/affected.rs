@@ -5,7 +5,7 @@
 
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::audit::rows::audit_newest;
-use crate::bounds::{hold, operators_reason, times};
+use crate::bounds::{check_times, operators_reason, require};
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::imports::is_erased_or_hidden;
 use crate::outcome::{Field, Rejection};
@@ -22,7 +22,7 @@ const ACTORS_MAX: usize = 20;
 const CLOCK_SLACK_MS: i64 = 86_400_000;
 
 /// The agendas that were opened in each unit: their days, and the instant as of which they showed the bookings.
-type Shown = BTreeMap<UnitId, BTreeSet<(Interval, ClusterTime)>>;
+type OpenedAgendas = BTreeMap<UnitId, BTreeSet<(Interval, ClusterTime)>>;
 
 /// Describes which patients' data an incident affects.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -76,11 +76,11 @@ impl Scope {
     }
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
-        times(&[self.end()])?;
+        check_times(&[self.end()])?;
         match self {
             Self::Actors { ids, period } => {
-                hold((1..=ACTORS_MAX).contains(&ids.len()), Field::Id)?;
-                hold(period.start < period.end, Field::Period)
+                require((1..=ACTORS_MAX).contains(&ids.len()), Field::Id)?;
+                require(period.start < period.end, Field::Period)
             }
             Self::Lost { place, .. } => operators_reason(place),
         }
@@ -129,7 +129,8 @@ pub fn may_affect_others(view: &dyn View, scope: &Scope, seen: u64) -> Result<bo
 }
 
 fn registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
-    let (mut found, mut after) = (BTreeSet::new(), None);
+    let mut found = BTreeSet::new();
+    let mut after = None;
     loop {
         // The patients of an undone import are still stored.
         let page = patients::every_patient(view, after, PAGE_ROWS_MAX)?;
@@ -146,7 +147,10 @@ fn touched(view: &dyn View, ids: &[ActorId], period: Interval) -> Result<BTreeSe
         let is_named = ids.contains(&entry.actor.id) || entry.actor.through.is_some_and(|by| ids.contains(&by.program));
         is_named && entry.refusal == 0 && (period.start..period.end).contains(&entry.made_at.unwrap_or(entry.at))
     };
-    let (mut found, mut shown, mut bookings, mut before) = (BTreeSet::new(), Shown::new(), BTreeSet::new(), None);
+    let mut found = BTreeSet::new();
+    let mut shown = OpenedAgendas::new();
+    let mut bookings = BTreeSet::new();
+    let mut before = None;
     'trail: loop {
         let page = audit_newest(view, before, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { break };
@@ -181,7 +185,7 @@ fn touched(view: &dyn View, ids: &[ActorId], period: Interval) -> Result<BTreeSe
 
 fn add_bookings_of_days(
     view: &dyn View,
-    shown: &Shown,
+    shown: &OpenedAgendas,
     bookings: &mut BTreeSet<AppointmentId>,
 ) -> Result<(), ViewFault> {
     let days = shown.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
@@ -198,7 +202,7 @@ fn add_bookings_of_days(
 }
 
 /// Returns the patient of a booking, if an opened agenda showed any version of the booking.
-fn patient_if_shown(view: &dyn View, id: AppointmentId, shown: &Shown) -> Result<Option<PatientId>, ViewFault> {
+fn patient_if_shown(view: &dyn View, id: AppointmentId, shown: &OpenedAgendas) -> Result<Option<PatientId>, ViewFault> {
     let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
     let mut end = ClusterTime::MAX;
     for number in (1..=row.version).rev() {

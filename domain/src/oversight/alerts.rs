@@ -1,15 +1,15 @@
 //! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
 //! even if the next leader reads the same entries again.
 
-use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on_matter, saved};
-use crate::bounds::{contents, hold};
+use super::matter::{Attribution, Matter, check_id, known, matter_key, matters, right_on_matter, saved};
+use crate::bounds::{check_contents, require};
 use crate::id::{ActorId, MatterId};
 use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::notices::{self, Notice};
 use crate::outcome::{Field, Rejection};
 use crate::people::check_another_reviewer;
 use crate::row::{Edit, KeyRange, all, key, prefix, read};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -58,7 +58,7 @@ impl AlertKind {
 
 /// One unusual use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Use {
+pub struct UnusualUse {
     #[n(0)]
     pub kind: AlertKind,
     /// `None` if the use concerns the whole cluster.
@@ -72,7 +72,7 @@ pub struct Use {
     pub count: u32,
 }
 
-impl Use {
+impl UnusualUse {
     fn mark(&self, shift_ms: i64) -> Vec<u8> {
         let at = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(shift_ms));
         key(prefix::ALERT_MARK, &[&[self.kind as u8], self.actor.unwrap_or_default().as_bytes(), &at.to_key()])
@@ -80,13 +80,13 @@ impl Use {
 }
 
 /// Whether an alert covers this use already.
-pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
+pub fn is_raised(view: &dyn View, found: &UnusualUse) -> Result<bool, ViewFault> {
     let quiet_ms = found.kind.quiet_ms();
     Ok(!view.range(&found.mark(-quiet_ms), &found.mark(quiet_ms), Order::Ascending, 1)?.is_empty())
 }
 
 /// Returns the alert that covers this use, if the alert's count is lower than the use's.
-pub fn alert_with_lower_count(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
+pub fn alert_with_lower_count(view: &dyn View, found: &UnusualUse) -> Result<Option<AlertRow>, ViewFault> {
     if level(view)? < LEVEL_6 {
         return Ok(None);
     }
@@ -106,10 +106,10 @@ pub struct AlertRow {
     pub id: MatterId,
     /// The use that raised the alert.
     #[n(2)]
-    pub found: Use,
+    pub found: UnusualUse,
     /// The reviewer and the explanation. The explanation is empty if an incident was opened instead.
     #[n(3)]
-    pub reviewed: Option<(Signed, Sealed)>,
+    pub reviewed: Option<(Attribution, Sealed)>,
     /// The number of the incident that was opened from this alert.
     #[n(4)]
     pub incident: Option<u32>,
@@ -129,7 +129,7 @@ impl Matter for AlertRow {
 
 /// The replicated progress of the search for alerts, which each leader continues.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Watch {
+pub struct AlertScan {
     /// The audit trail sequence at which the next leader begins to read; 0 until a leader has reported one.
     #[n(0)]
     pub from: u64,
@@ -143,7 +143,7 @@ fn watch_key() -> Vec<u8> {
 }
 
 /// Returns how far the audit trail has been searched for alerts.
-pub fn watch(view: &dyn View) -> Result<Watch, ViewFault> {
+pub fn watch(view: &dyn View) -> Result<AlertScan, ViewFault> {
     Ok(read(view, &watch_key())?.unwrap_or_default())
 }
 
@@ -179,7 +179,7 @@ pub struct Alert {
     pub id: MatterId,
     /// The use that raises the alert.
     #[n(1)]
-    pub found: Use,
+    pub found: UnusualUse,
     /// Subject and body, which name nobody.
     #[n(2)]
     pub mail: (String, String),
@@ -188,7 +188,7 @@ pub struct Alert {
 /// The leader reports what it has found in the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteUse {
-    /// See [`Watch::from`]. The stored value never decreases.
+    /// See [`AlertScan::from`]. The stored value never decreases.
     #[n(0)]
     pub from: u64,
     /// A stored peak never decreases.
@@ -209,14 +209,16 @@ impl Rule for NoteUse {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
+        require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
         self.alert.as_ref().map_or(Ok(()), |Alert { id, mail, .. }| {
-            check_id(*id).and(hold(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+            check_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
         })
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut edit, mut state, mut about) = (Edit::new(case.view), watch(case.view)?, Vec::new());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        let mut state = watch(context.view)?;
+        let mut about = Vec::new();
         state.from = state.from.max(self.from);
         for Peak { program, day, charts } in self.peaks.iter().copied() {
             let known: u32 = read(&edit, &peak_key(program, day))?.unwrap_or(0);
@@ -228,25 +230,31 @@ impl Rule for NoteUse {
             }
         }
         if let Some(Alert { id, found, mail: (subject, body) }) = self.alert.clone()
-            && !is_raised(case.view, &found)?
+            && !is_raised(context.view, &found)?
         {
-            let number = matters::<AlertRow>(case.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
+            let number =
+                matters::<AlertRow>(context.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
             edit.put(matter_key::<AlertRow>(number), &AlertRow { number, id, found, reviewed: None, incident: None });
             edit.write(Changes::from([(found.mark(0), Some(Vec::new()))]));
-            let notice = Notice { id: format!("alert-{number}.{id}"), at: case.at, subject, body, ..Notice::default() };
-            edit.write(notices::send(case.view, notice)?);
+            let notice =
+                Notice { id: format!("alert-{number}.{id}"), at: context.at, subject, body, ..Notice::default() };
+            edit.write(notices::send(context.view, notice)?);
             state.waiting = state.waiting.saturating_add(1);
-            about.push(About { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
+            about.push(AffectedObject { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
         }
         if let Some(Alert { found, .. }) = &self.alert
-            && let Some(mut row) = alert_with_lower_count(case.view, found)?
+            && let Some(mut row) = alert_with_lower_count(context.view, found)?
         {
             row.found.count = found.count;
             edit.put(matter_key::<AlertRow>(row.number), &row);
         }
         edit.put(watch_key(), &state);
         let changes = edit.into_changes();
-        Ok(if about.is_empty() { Done::unlisted(changes) } else { Done { about, ..Done::changed(0, changes) } })
+        Ok(if about.is_empty() {
+            Effects::unaudited(changes)
+        } else {
+            Effects { about, ..Effects::changed(0, changes) }
+        })
     }
 }
 
@@ -264,26 +272,30 @@ impl Rule for ReviewAlert {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = known::<AlertRow>(case.view, self.0)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = known::<AlertRow>(context.view, self.0)?;
         match &row.reviewed {
-            Some((signed, _)) if signed.by == case.actor.id => Ok(Done::unchanged(self.0)),
+            Some((signed, _)) if signed.by == context.actor.id => Ok(Effects::unchanged(self.0)),
             Some(_) => Err(Rejection::NotThisStep.into()),
-            None => review(case, row, self.1.clone()),
+            None => review(context, row, self.1.clone()),
         }
     }
 }
 
 /// Marks an alert as reviewed, and lowers the count of waiting alerts.
-pub(super) fn review(case: &Case<'_>, row: AlertRow, explanation: Sealed) -> Ruling {
+pub(super) fn review(context: &RuleContext<'_>, row: AlertRow, explanation: Sealed) -> RuleResult {
     if let Some(reviewed) = row.found.actor {
-        check_another_reviewer(case, reviewed, |_| true)?;
+        check_another_reviewer(context, reviewed, |_| true)?;
     }
-    let (state, mut done) =
-        (watch(case.view)?, saved(&AlertRow { reviewed: Some((Signed::of(case), explanation)), ..row }));
-    crate::row::put(&mut done.changes, watch_key(), &Watch { waiting: state.waiting.saturating_sub(1), ..state });
-    Ok(done)
+    let state = watch(context.view)?;
+    let mut effects = saved(&AlertRow { reviewed: Some((Attribution::of(context), explanation)), ..row });
+    crate::row::put(
+        &mut effects.changes,
+        watch_key(),
+        &AlertScan { waiting: state.waiting.saturating_sub(1), ..state },
+    );
+    Ok(effects)
 }

@@ -1,15 +1,15 @@
 //! A patient asks for a copy of their data. The data protection officer cannot read charts, so the request names one clinician
 //! who may.
 
-use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_on_matter, saved};
-use crate::bounds::times;
+use super::matter::{Attribution, Matter, check_id, known, matter, next_number, right_on_matter, saved};
+use crate::bounds::check_times;
 use crate::id::{ActorId, MatterId, PatientId};
 use crate::imports::is_erased_or_hidden;
 use crate::level::LEVEL_5;
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::patients::rows::patient;
 use crate::people::rows::person;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Actor, Role};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -28,13 +28,13 @@ pub struct CopyRow {
     #[n(1)]
     pub asked: OpenCopy,
     #[n(2)]
-    pub opened: Signed,
+    pub opened: Attribution,
     /// When the last complete export was made.
     #[n(3)]
     pub exported_at: Option<ClusterTime>,
     /// Who ended the request, and whether the patient received the copy.
     #[n(4)]
-    pub ended: Option<(Signed, bool)>,
+    pub ended: Option<(Attribution, bool)>,
 }
 
 impl Matter for CopyRow {
@@ -92,25 +92,25 @@ impl Rule for OpenCopy {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(times(&[self.received_at]))
+        check_id(self.id).and(check_times(&[self.received_at]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let number = match next_number::<CopyRow>(case.view, Object::CopyRequest(self.id))? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let number = match next_number::<CopyRow>(context.view, Object::CopyRequest(self.id))? {
             Ok(number) => number,
-            Err(done) => return Ok(done),
+            Err(effects) => return Ok(effects),
         };
-        patient(case.view, self.patient)?.ok_or(Rejection::Unknown { what: What::Patient })?;
-        if is_erased_or_hidden(case.view, self.patient)? {
+        patient(context.view, self.patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
+        if is_erased_or_hidden(context.view, self.patient)? {
             return Err(Rejection::PatientErased.into());
         }
-        if person(case.view, self.clinician)?
+        if person(context.view, self.clinician)?
             .is_some_and(|row| row.ended_at.is_some() || !row.duties().roles().contains(&Role::Clinician))
         {
             return Err(Rejection::NoClinician.into());
         }
-        let asked = Self { received_at: self.received_at.min(case.at), ..*self };
-        Ok(saved(&CopyRow { number, asked, opened: Signed::of(case), exported_at: None, ended: None }))
+        let asked = Self { received_at: self.received_at.min(context.at), ..*self };
+        Ok(saved(&CopyRow { number, asked, opened: Attribution::of(context), exported_at: None, ended: None }))
     }
 }
 
@@ -131,9 +131,9 @@ impl Rule for NoteExported {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = matter::<CopyRow>(case.view, self.0)?.filter(|row| row.permits(&case.actor, case.at));
-        Ok(saved(&CopyRow { exported_at: Some(case.at), ..row.ok_or(Rejection::Denied)? }))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = matter::<CopyRow>(context.view, self.0)?.filter(|row| row.permits(&context.actor, context.at));
+        Ok(saved(&CopyRow { exported_at: Some(context.at), ..row.ok_or(Rejection::Denied)? }))
     }
 }
 
@@ -160,12 +160,12 @@ impl Rule for EndCopy {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = known::<CopyRow>(case.view, self.number)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = known::<CopyRow>(context.view, self.number)?;
         match row.ended {
-            Some((_, is_delivered)) if is_delivered == self.is_delivered => Ok(Done::unchanged(self.number)),
+            Some((_, is_delivered)) if is_delivered == self.is_delivered => Ok(Effects::unchanged(self.number)),
             None if !self.is_delivered || row.exported_at.is_some() => {
-                Ok(saved(&CopyRow { ended: Some((Signed::of(case), self.is_delivered)), ..row }))
+                Ok(saved(&CopyRow { ended: Some((Attribution::of(context), self.is_delivered)), ..row }))
             }
             _ => Err(Rejection::NotThisStep.into()),
         }

@@ -6,14 +6,14 @@
 
 use super::affected::Scope;
 use super::alerts::{self, AlertRow};
-use super::matter::{Matter, Signed, check_id, known, next_number, right_on_matter, saved};
+use super::matter::{Attribution, Matter, check_id, known, next_number, right_on_matter, saved};
 use super::settings::{Settings, settings};
-use crate::bounds::{hold, times};
+use crate::bounds::{check_times, require};
 use crate::id::MatterId;
 use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{KeyRange, all, key, prefix, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -37,7 +37,7 @@ pub struct IncidentRow {
     #[n(1)]
     pub first: OpenIncident,
     #[n(2)]
-    pub opened: Signed,
+    pub opened: Attribution,
     /// When the clinic learnt of the incident. The deadline counts from this time.
     #[n(3)]
     pub known_at: ClusterTime,
@@ -46,7 +46,7 @@ pub struct IncidentRow {
     pub phase: Phase,
     /// The latest scope, with its count of affected patients.
     #[n(5)]
-    pub scope: Option<(Scope, Affected)>,
+    pub scope: Option<(Scope, AffectedCounts)>,
     /// Holds each decision at most once.
     #[n(6)]
     pub decisions: Vec<(Decision, ClusterTime)>,
@@ -102,7 +102,7 @@ pub enum Decision {
 
 /// The patients in a scope, as the node counted them when the officer set the scope.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Affected {
+pub struct AffectedCounts {
     #[n(0)]
     pub patients: u32,
     #[n(1)]
@@ -121,7 +121,7 @@ pub enum Step {
     Note(#[n(0)] Phase),
     /// Replaces the scope.
     #[n(1)]
-    Scope(#[n(0)] Scope, #[n(1)] Affected),
+    Scope(#[n(0)] Scope, #[n(1)] AffectedCounts),
     /// Settles a duty.
     #[n(2)]
     Decide(#[n(0)] Decision),
@@ -139,7 +139,7 @@ pub struct EntryRow {
     #[n(0)]
     pub entry: AddEntry,
     #[n(1)]
-    pub signed: Signed,
+    pub signed: Attribution,
 }
 
 impl Matter for IncidentRow {
@@ -205,7 +205,7 @@ impl IncidentRow {
             _ => (step, at),
         };
         let may_follow_closing = matches!(step, Step::Note(_) | Step::Decide(Decision::DeclarationSent));
-        hold(self.entries < if matches!(step, Step::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX }, Field::Content)?;
+        require(self.entries < if matches!(step, Step::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX }, Field::Content)?;
         if self.decided(Decision::Closed).is_some() && !may_follow_closing {
             return Err(Rejection::IncidentIncomplete);
         }
@@ -289,22 +289,22 @@ impl Rule for OpenIncident {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(times(&[self.known_at]))?;
+        check_id(self.id).and(check_times(&[self.known_at]))?;
         // An exercise must not make a real alert look settled.
-        hold(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
-        hold((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
+        require(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
+        require((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let number = match next_number::<IncidentRow>(case.view, Object::Incident(self.id))? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let number = match next_number::<IncidentRow>(context.view, Object::Incident(self.id))? {
             Ok(number) => number,
-            Err(done) => return Ok(done),
+            Err(effects) => return Ok(effects),
         };
-        let mut done = saved(&IncidentRow {
+        let mut effects = saved(&IncidentRow {
             number,
             first: self.clone(),
-            opened: Signed::of(case),
-            known_at: self.known_at.min(case.at),
+            opened: Attribution::of(context),
+            known_at: self.known_at.min(context.at),
             phase: Phase::Identification,
             scope: None,
             decisions: Vec::new(),
@@ -312,17 +312,17 @@ impl Rule for OpenIncident {
             closed_under: None,
         });
         if let Some(alert) = self.alert {
-            let row = known::<AlertRow>(case.view, alert)?;
+            let row = known::<AlertRow>(context.view, alert)?;
             if row.incident.is_some() {
                 return Err(Rejection::NotThisStep.into());
             }
             let row = AlertRow { incident: Some(number), ..row };
             // An officer may report an incident about her own login. The alert then still waits for somebody else.
-            let is_waiting = row.reviewed.is_none() && row.found.actor != Some(case.actor.id);
-            let linked = if is_waiting { alerts::review(case, row, Sealed::default())? } else { saved(&row) };
-            done.changes.extend(linked.changes);
+            let is_waiting = row.reviewed.is_none() && row.found.actor != Some(context.actor.id);
+            let linked = if is_waiting { alerts::review(context, row, Sealed::default())? } else { saved(&row) };
+            effects.changes.extend(linked.changes);
         }
-        Ok(done)
+        Ok(effects)
     }
 }
 
@@ -355,7 +355,7 @@ impl Rule for AddEntry {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(hold(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
+        check_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
         match &self.step {
             Step::Note(_)
             | Step::Known(_)
@@ -365,24 +365,25 @@ impl Rule for AddEntry {
             {
                 Err(Rejection::ReasonMissing)
             }
-            Step::Decided(decision, at) => hold(*decision != Decision::Closed, Field::Kind).and(times(&[*at])),
+            Step::Decided(decision, at) => require(*decision != Decision::Closed, Field::Kind).and(check_times(&[*at])),
             Step::Scope(scope, _) => scope.check_limits(),
             _ => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut row = known::<IncidentRow>(case.view, self.number)?;
-        if entries(case.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
-            return Ok(Done::unchanged(self.number));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut row = known::<IncidentRow>(context.view, self.number)?;
+        if entries(context.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
+            return Ok(Effects::unchanged(self.number));
         }
-        row.take(&self.step, case.at, level(case.view)?)?;
+        row.take(&self.step, context.at, level(context.view)?)?;
         if self.step == Step::Decide(Decision::Closed) {
-            row.closed_under = Some(settings(case.view)?);
+            row.closed_under = Some(settings(context.view)?);
         }
-        let (mut done, entry) = (saved(&row), EntryRow { entry: self.clone(), signed: Signed::of(case) });
+        let mut effects = saved(&row);
+        let entry = EntryRow { entry: self.clone(), signed: Attribution::of(context) };
         let place = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.entries.to_be_bytes()]);
-        put(&mut done.changes, place, &entry);
-        Ok(done)
+        put(&mut effects.changes, place, &entry);
+        Ok(effects)
     }
 }

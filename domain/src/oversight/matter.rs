@@ -1,9 +1,9 @@
 //! The parts that copy requests, alerts, incidents and reviews share: a number for people, and an id for the audit trail.
 
 use crate::id::{ActorId, MatterId};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, prefix, read};
-use crate::rule::{Case, Done, Right, Stop};
+use crate::rule::{Effects, Right, RuleContext, RuleError};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
@@ -27,7 +27,7 @@ pub trait Matter: Encode<()> + for<'b> Decode<'b, ()> {
 
 /// Who did something, and when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Signed {
+pub struct Attribution {
     /// The person or the certificate.
     #[n(0)]
     pub by: ActorId,
@@ -35,9 +35,9 @@ pub struct Signed {
     pub at: ClusterTime,
 }
 
-impl Signed {
-    pub(super) fn of(case: &Case<'_>) -> Self {
-        Self { by: case.actor.id, at: case.at }
+impl Attribution {
+    pub(super) fn of(context: &RuleContext<'_>) -> Self {
+        Self { by: context.actor.id, at: context.at }
     }
 }
 
@@ -55,22 +55,22 @@ pub fn matters<T: Matter>(view: &dyn View, before: Option<u32>, limit: usize) ->
     all(view, range.before(matter_key::<T>(before.unwrap_or(u32::MAX))), Order::Descending, limit.min(PAGE_ROWS_MAX))
 }
 
-pub(super) fn known<T: Matter>(view: &dyn View, number: u32) -> Result<T, Stop> {
-    Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: What::Matter })?)
+pub(super) fn known<T: Matter>(view: &dyn View, number: u32) -> Result<T, RuleError> {
+    Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Matter })?)
 }
 
 /// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
-pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Done>, ViewFault> {
+pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Effects>, ViewFault> {
     let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
     Ok(match newest.iter().find(|row| row.object() == object) {
-        Some(row) => Err(Done::unchanged(row.number())),
+        Some(row) => Err(Effects::unchanged(row.number())),
         None => Ok(newest.first().map_or(1, |row| row.number().saturating_add(1))),
     })
 }
 
 /// Saves the row. The outcome's version is the row's number.
-pub(super) fn saved<T: Matter>(row: &T) -> Done {
-    Done { version: row.number(), ..Done::row(matter_key::<T>(row.number()), row) }
+pub(super) fn saved<T: Matter>(row: &T) -> Effects {
+    Effects { version: row.number(), ..Effects::row(matter_key::<T>(row.number()), row) }
 }
 
 pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
@@ -78,5 +78,5 @@ pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: A
 }
 
 pub(super) fn check_id(id: MatterId) -> Result<(), Rejection> {
-    crate::bounds::ids(&[id.is_nil()])
+    crate::bounds::check_ids(&[id.is_nil()])
 }

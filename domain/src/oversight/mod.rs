@@ -28,14 +28,14 @@ mod settings;
 
 pub use affected::{Scope, affected, may_affect_others};
 pub use alerts::{
-    Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, alert_with_lower_count, is_raised, peak_before,
-    watch,
+    Alert, AlertKind, AlertRow, AlertScan, NoteUse, Peak, ReviewAlert, UnusualUse, alert_with_lower_count, is_raised,
+    peak_before, watch,
 };
 pub use copies::{CopyRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{
-    AddEntry, Affected, Decision, EntryRow, IncidentRow, OpenIncident, Phase, Step, TEXT_BYTES_MAX, entries,
+    AddEntry, AffectedCounts, Decision, EntryRow, IncidentRow, OpenIncident, Phase, Step, TEXT_BYTES_MAX, entries,
 };
-pub use matter::{Matter, Signed, matter, matters};
+pub use matter::{Attribution, Matter, matter, matters};
 pub use residency::{DeclareCountry, Residence, SetBasis, residence};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed};
 pub use settings::{Holiday, SetSettings, SetStatement, Settings, settings, statement};

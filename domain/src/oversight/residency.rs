@@ -1,15 +1,15 @@
 //! People confirm where each node and copy is, and record why data may leave Brazil.
 
-use super::matter::Signed;
+use super::matter::Attribution;
 use crate::archive::rows::archive_copies;
-use crate::bounds::{hold, reason};
-use crate::erasures::Holder;
+use crate::bounds::{reason, require};
+use crate::erasures::KeyHolder;
 use crate::level::LEVEL_5;
 use crate::members::abroad::{HOME_COUNTRY, basis_key, check_basis, is_country};
 use crate::members::rows::node;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{key, prefix, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -21,28 +21,28 @@ pub struct Residence {
     #[n(0)]
     pub country: String,
     #[n(1)]
-    pub signed: Signed,
+    pub signed: Attribution,
 }
 
-fn residence_key(holder: Holder) -> Vec<u8> {
+fn residence_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        Holder::Node(node) => key(prefix::RESIDENCE, &[&[0], &node.0.to_be_bytes()]),
-        Holder::Copy(copy) => key(prefix::RESIDENCE, &[&[1], copy.as_bytes()]),
+        KeyHolder::Node(node) => key(prefix::RESIDENCE, &[&[0], &node.0.to_be_bytes()]),
+        KeyHolder::Copy(copy) => key(prefix::RESIDENCE, &[&[1], copy.as_bytes()]),
     }
 }
 
 /// Returns `None` while nobody has confirmed the holder's country.
-pub fn residence(view: &dyn View, holder: Holder) -> Result<Option<Residence>, ViewFault> {
+pub fn residence(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
     read(view, &residence_key(holder))
 }
 
 /// Confirms that a node or a copy is in this country.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct DeclareCountry(#[n(0)] pub Holder, #[n(1)] pub String);
+pub struct DeclareCountry(#[n(0)] pub KeyHolder, #[n(1)] pub String);
 
 impl Rule for DeclareCountry {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        let object = if let Holder::Node(node) = self.0 { Object::Node(node) } else { Object::Cluster };
+        let object = if let KeyHolder::Node(node) = self.0 { Object::Node(node) } else { Object::Cluster };
         Ok(Right::new(Module::Privacy, Action::Move, object))
     }
 
@@ -51,19 +51,24 @@ impl Rule for DeclareCountry {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(is_country(&self.1), Field::Country)
+        require(is_country(&self.1), Field::Country)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (is_known, what) = match self.0 {
-            Holder::Node(id) => (node(case.view, id)?.is_some(), What::Node),
-            Holder::Copy(id) => (archive_copies(case.view)?.iter().any(|(copy, _)| *copy == id), What::Copy),
+            KeyHolder::Node(id) => (node(context.view, id)?.is_some(), ObjectKind::Node),
+            KeyHolder::Copy(id) => {
+                (archive_copies(context.view)?.iter().any(|(copy, _)| *copy == id), ObjectKind::Copy)
+            }
         };
         if !is_known {
             return Err(Rejection::Unknown { what }.into());
         }
-        check_basis(case.view, &self.1)?;
-        Ok(Done::row(residence_key(self.0), &Residence { country: self.1.clone(), signed: Signed::of(case) }))
+        check_basis(context.view, &self.1)?;
+        Ok(Effects::row(
+            residence_key(self.0),
+            &Residence { country: self.1.clone(), signed: Attribution::of(context) },
+        ))
     }
 }
 
@@ -88,13 +93,13 @@ impl Rule for SetBasis {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(is_country(&self.country) && self.country != HOME_COUNTRY, Field::Country).and(reason(&self.basis))
+        require(is_country(&self.country) && self.country != HOME_COUNTRY, Field::Country).and(reason(&self.basis))
     }
 
-    fn decide(&self, _: &Case<'_>) -> Ruling {
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
         Ok(match self.basis.trim() {
-            "" => Done::changed(1, Changes::from([(basis_key(&self.country), None)])),
-            basis => Done::row(basis_key(&self.country), &basis),
+            "" => Effects::changed(1, Changes::from([(basis_key(&self.country), None)])),
+            basis => Effects::row(basis_key(&self.country), &basis),
         })
     }
 }

@@ -1,8 +1,8 @@
 //! The quarterly review of access. The rule itself records who has access, so a review cannot leave anybody out.
 
-use super::matter::{Matter, Signed, check_id, next_number, saved};
+use super::matter::{Attribution, Matter, check_id, next_number, saved};
 use crate::archive::restored_at;
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::certificates::rows::{Lease, Validity, certificates, lease_clock};
 use crate::id::{ActorId, MatterId};
 use crate::level::{LEVEL_5, LEVEL_6, level};
@@ -11,7 +11,7 @@ use crate::people::Duties;
 use crate::people::programs::{self, Grant};
 use crate::people::rows::people;
 use crate::row::{KeyRange, all, key, prefix, put};
-use crate::rule::{Case, Right, Rule, Ruling};
+use crate::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -31,7 +31,7 @@ pub struct ReviewRow {
     #[n(1)]
     pub review: SignReview,
     #[n(2)]
-    pub signed: Signed,
+    pub signed: Attribution,
 }
 
 impl Matter for ReviewRow {
@@ -147,19 +147,19 @@ impl Rule for SignReview {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(contents(&[&self.remarks]))
+        check_id(self.id).and(check_contents(&[&self.remarks]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let number = match next_number::<ReviewRow>(case.view, Object::AccessReview(self.id))? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let number = match next_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
             Ok(number) => number,
-            Err(done) => return Ok(done),
+            Err(effects) => return Ok(effects),
         };
-        let mut done = saved(&ReviewRow { number, review: self.clone(), signed: Signed::of(case) });
-        let current = grantees(case.view, case.at)?.into_iter().filter(|(_, has_access)| *has_access);
+        let mut effects = saved(&ReviewRow { number, review: self.clone(), signed: Attribution::of(context) });
+        let current = grantees(context.view, context.at)?.into_iter().filter(|(_, has_access)| *has_access);
         for (place, (grantee, _)) in (0_u32..).zip(current) {
-            put(&mut done.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);
+            put(&mut effects.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);
         }
-        Ok(done)
+        Ok(effects)
     }
 }

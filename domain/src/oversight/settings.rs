@@ -1,10 +1,10 @@
 //! The data protection officer's settings: alert thresholds, the calendar for deadlines, and the statement in the data inventory.
 
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::{key, prefix, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -99,11 +99,11 @@ impl Rule for SetSettings {
     fn check_limits(&self) -> Result<(), Rejection> {
         let Settings { charts_per_hour, night, failed_sign_ins, refused_reads, holidays, .. } = &self.0;
         let are_limits = [charts_per_hour, failed_sign_ins, refused_reads].iter().all(|limit| LIMITS.contains(limit));
-        hold(are_limits && night.0 < 24 && night.1 < 24 && holidays.len() <= HOLIDAYS_MAX, Field::Content)
+        require(are_limits && night.0 < 24 && night.1 < 24 && holidays.len() <= HOLIDAYS_MAX, Field::Content)
     }
 
-    fn decide(&self, _: &Case<'_>) -> Ruling {
-        Ok(Done::row(key(prefix::DESK, &[&[0]]), &self.0))
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects::row(key(prefix::DESK, &[&[0]]), &self.0))
     }
 }
 
@@ -128,10 +128,10 @@ impl Rule for SetStatement {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[&self.content])
+        check_contents(&[&self.content])
     }
 
-    fn decide(&self, _: &Case<'_>) -> Ruling {
-        Ok(Done::row(key(prefix::DESK, &[&[1]]), self))
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects::row(key(prefix::DESK, &[&[1]]), self))
     }
 }

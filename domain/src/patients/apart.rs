@@ -1,12 +1,12 @@
 //! Marks similar registrations as different people, such as twins. Each registration has a row that lists the others.
 
 use super::commands::check_active;
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::PatientId;
 use crate::level::LEVEL_7;
 use crate::outcome::{Field, Rejection};
 use crate::row::{key, prefix, put, read};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -37,23 +37,29 @@ impl Rule for TellApart {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.pair[0] != self.pair[1], Field::Id)
+        require(self.pair[0] != self.pair[1], Field::Id)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let ([one, other], mut changes, mut about) = (self.pair, Changes::new(), Vec::new());
         for (id, other) in [(one, other), (other, one)] {
-            let (unit, mut others) = (check_active(case.view, id)?.unit, told_apart(case.view, id)?);
+            let unit = check_active(context.view, id)?.unit;
+            let mut others = told_apart(context.view, id)?;
             if others.contains(&other) != self.undo {
-                return Ok(Done::unchanged(0));
+                return Ok(Effects::unchanged(0));
             }
             others.retain(|id| *id != other);
             others.extend((!self.undo).then_some(other));
-            hold(others.len() <= OTHERS_MAX, Field::Content)?;
+            require(others.len() <= OTHERS_MAX, Field::Content)?;
             put(&mut changes, apart_key(id), &others);
-            about.push(About { object: Object::Patient(other), patient: Some(id), unit: Some(unit), version: None });
+            about.push(AffectedObject {
+                object: Object::Patient(other),
+                patient: Some(id),
+                unit: Some(unit),
+                version: None,
+            });
         }
-        Ok(Done { about, ..Done::changed(0, changes) })
+        Ok(Effects { about, ..Effects::changed(0, changes) })
     }
 }
 

@@ -1,15 +1,15 @@
 //! Registering and amending a patient.
 
 use super::rows::{self, PatientRow, PatientTokenRow, PatientVersionRow};
-use crate::bounds::{NO_TOKEN, contents, hold, ids};
+use crate::bounds::{NO_TOKEN, check_contents, check_ids, require};
 use crate::directory;
 use crate::id::{PatientId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey};
 use crate::level::{LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -36,32 +36,32 @@ impl Rule for RegisterPatient<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
-        hold(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        contents(&[&self.key.frame, self.content])
+        check_ids(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
+        require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
+        check_contents(&[&self.key.frame, self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (*self.patient, *self.unit);
-        if let Some(row) = rows::patient(case.view, id)? {
+        if let Some(row) = rows::patient(context.view, id)? {
             check_in_use(&row)?;
-            let first = rows::patient_version(case.view, id, 1)?;
+            let first = rows::patient_version(context.view, id, 1)?;
             let same = row.unit == unit && first.is_some_and(|first| first.tokens == self.tokens);
-            let exists = Rejection::Exists { what: What::Patient };
-            return if same { Ok(Done::unchanged(row.version)) } else { Err(exists.into()) };
+            let exists = Rejection::Exists { what: ObjectKind::Patient };
+            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        if directory::rows::unit(case.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
+        if directory::rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(case.view, self.key)?;
-        check_unique(case.view, id, self.tokens)?;
-        let row = PatientRow { unit, version: 1, registered_at: case.at, withdrawn_at: None, erased_at: None };
+        keys::check_wrapped(context.view, self.key)?;
+        check_unique(context.view, id, self.tokens)?;
+        let row = PatientRow { unit, version: 1, registered_at: context.at, withdrawn_at: None, erased_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &row);
-        put(&mut changes, rows::patient_version_key(id, 1), &version(case, self.tokens, self.content));
-        keys::add(case.view, &mut changes, KeyOwner::Patient(id), self.key)?;
+        put(&mut changes, rows::patient_version_key(id, 1), &version(context, self.tokens, self.content));
+        keys::add(context.view, &mut changes, KeyOwner::Patient(id), self.key)?;
         write_tokens(&mut changes, id, &[], self.tokens);
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -85,32 +85,32 @@ impl Rule for AmendPatient<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        contents(&[self.content])?;
-        self.reason.as_ref().map_or(Ok(()), |reason| contents(&[reason]))
+        require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
+        check_contents(&[self.content])?;
+        self.reason.as_ref().map_or(Ok(()), |reason| check_contents(&[reason]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.patient;
-        let row = check_active(case.view, id)?;
+        let row = check_active(context.view, id)?;
         if row.version != *self.seen_version {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
-        check_unique(case.view, id, self.tokens)?;
-        let before = rows::patient_version(case.view, id, row.version)?;
+        check_unique(context.view, id, self.tokens)?;
+        let before = rows::patient_version(context.view, id, row.version)?;
         let next = row.version.saturating_add(1);
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &PatientRow { version: next, ..row });
-        let version = PatientVersionRow { reason: self.reason.clone(), ..version(case, self.tokens, self.content) };
+        let version = PatientVersionRow { reason: self.reason.clone(), ..version(context, self.tokens, self.content) };
         put(&mut changes, rows::patient_version_key(id, next), &version);
         write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), self.tokens);
-        Ok(Done::changed(next, changes))
+        Ok(Effects::changed(next, changes))
     }
 }
 
 /// Returns the patient's row, and rejects a patient who is unknown, withdrawn or erased.
-pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, Stop> {
-    let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, RuleError> {
+    let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
     check_in_use(&row)?;
     Ok(row)
 }
@@ -136,17 +136,17 @@ fn right(action: Action, id: PatientId) -> Right {
     Right { patient: Some(id), ..Right::new(Module::Patients, action, Object::Patient(id)) }
 }
 
-fn version(case: &Case<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
+fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
     PatientVersionRow {
-        at: case.at,
-        by: case.actor.id,
+        at: context.at,
+        by: context.actor.id,
         tokens: tokens.to_vec(),
         content: content.clone(),
         reason: None,
     }
 }
 
-fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), Stop> {
+fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), RuleError> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
     // From level 5 on, each of a person's merged registrations may hold the same CPF.
     let own = if level(view)? >= LEVEL_5 { rows::same_person(view, patient)? } else { vec![patient] };

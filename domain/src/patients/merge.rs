@@ -2,12 +2,12 @@
 
 use super::commands::check_active;
 use super::rows;
-use crate::bounds::{NO_TOKEN, hold};
+use crate::bounds::{NO_TOKEN, require};
 use crate::id::PatientId;
 use crate::level::LEVEL_4;
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
-use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Tag;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -38,7 +38,7 @@ impl Rule for Merge {
             if self.undo { Action::Separate } else { Action::Merge },
             Object::Patient(self.duplicate),
         );
-        Ok(Right { unit: unit(self.duplicate)?, also: unit(self.main)?, patient: Some(self.duplicate), ..right })
+        Ok(Right { unit: unit(self.duplicate)?, second_unit: unit(self.main)?, patient: Some(self.duplicate), ..right })
     }
 
     fn level(&self) -> u32 {
@@ -46,15 +46,16 @@ impl Rule for Merge {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.duplicate != self.main, Field::Id)
+        require(self.duplicate != self.main, Field::Id)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (mut group, mut changes) = (rows::same_person(case.view, self.main)?, Changes::new());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut group = rows::same_person(context.view, self.main)?;
+        let mut changes = Changes::new();
         let mut about = Vec::new();
         for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
-            let row = check_active(case.view, id)?;
-            about.push(About {
+            let row = check_active(context.view, id)?;
+            about.push(AffectedObject {
                 object: Object::Patient(other),
                 patient: Some(id),
                 unit: Some(row.unit),
@@ -62,28 +63,28 @@ impl Rule for Merge {
             });
         }
         if group.contains(&self.duplicate) != self.undo {
-            return Ok(Done::unchanged(0));
+            return Ok(Effects::unchanged(0));
         }
         if self.undo {
             group.retain(|id| *id != self.duplicate);
-            check_separable(case.view, self.duplicate, &group)?;
+            check_separable(context.view, self.duplicate, &group)?;
             put(&mut changes, rows::same_person_key(self.duplicate), &[self.duplicate]);
         } else {
             // An undo separates only one registration. So the duplicate may not bring others along, which would stay in a
             // stranger's chart.
-            if rows::same_person(case.view, self.duplicate)?.len() > 1 {
+            if rows::same_person(context.view, self.duplicate)?.len() > 1 {
                 return Err(Rejection::NotOnePerson.into());
             }
             group.push(self.duplicate);
-            check_one_person(case.view, &group)?;
+            check_one_person(context.view, &group)?;
         }
         group.iter().for_each(|id| put(&mut changes, rows::same_person_key(*id), &group));
-        Ok(Done { about, ..Done::changed(0, changes) })
+        Ok(Effects { about, ..Effects::changed(0, changes) })
     }
 }
 
 /// Rejects a group that is too large or has two different CPFs, which mean two people.
-fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
+fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), RuleError> {
     let mut cpfs = Vec::new();
     for id in group {
         cpfs.extend(cpf(view, *id)?);
@@ -93,7 +94,7 @@ fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
 }
 
 /// Rejects a separation that would leave two patients with one CPF. Only merged registrations may share a CPF.
-pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), Stop> {
+pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), RuleError> {
     let Some(token) = cpf(view, leaving)? else { return Ok(()) };
     for id in staying {
         if cpf(view, *id)? == Some(token) {

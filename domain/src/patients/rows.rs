@@ -92,11 +92,13 @@ pub fn patients(
     mut after: Option<PatientId>,
     limit: usize,
 ) -> Result<Vec<(PatientId, PatientRow)>, ViewFault> {
-    let (limit, mut page) = (limit.min(PAGE_ROWS_MAX), Vec::new());
+    let limit = limit.min(PAGE_ROWS_MAX);
+    let mut page = Vec::new();
     while page.len() < limit {
         let found = by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
         for (id, key, value) in &found {
-            let (id, row) = (PatientId::from_bytes(*id), decode::<PatientRow>(key, value)?);
+            let id = PatientId::from_bytes(*id);
+            let row = decode::<PatientRow>(key, value)?;
             page.extend(row.withdrawn_at.is_none().then_some((id, row)));
             after = Some(id);
         }

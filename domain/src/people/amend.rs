@@ -9,14 +9,14 @@ use super::is_staff;
 use super::manage::{check_oversees, check_units, current, has_other_manager, is_only_manager, ticket};
 use super::rows::{self, Access, PersonRow};
 use super::takeover::{check_manager_agrees, needs_more_than_operator};
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::directory;
 use crate::id::{ActorId, PractitionerId};
 use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Role, Sealed, Tag};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -62,19 +62,20 @@ impl Rule for Amend {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.duties.as_ref().map_or(Ok(()), Duties::check_limits)?;
-        contents(&Vec::from_iter(&self.profile))
+        check_contents(&Vec::from_iter(&self.profile))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let before = current(case.view, self.id)?;
-        check_oversees(case, &before.units)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let before = current(context.view, self.id)?;
+        check_oversees(context, &before.units)?;
         let mut row = before.clone();
         if let Some(profile) = &self.profile {
             row.profile = profile.clone();
         }
         match self.column {
             Some(Column::Of(id)) => {
-                directory::rows::practitioner(case.view, id)?.ok_or(Rejection::Unknown { what: What::Practitioner })?;
+                directory::rows::practitioner(context.view, id)?
+                    .ok_or(Rejection::Unknown { what: ObjectKind::Practitioner })?;
                 row.practitioner = Some(id);
             }
             Some(Column::None) => row.practitioner = None,
@@ -82,15 +83,15 @@ impl Rule for Amend {
         }
         let is_new = |duties: &Duties| !(duties.covers(&before.duties()) && before.duties().covers(duties));
         if let Some(duties) = self.duties.clone().filter(is_new) {
-            check_oversees(case, &duties.units)?;
-            check_units(case.view, &duties.units)?;
-            let proposal = Proposal { duties, by: case.actor, invitation: self.invitation };
-            if needs_no_second_person(case, &row, &proposal.duties)? {
-                return take_effect(case, row, proposal);
+            check_oversees(context, &duties.units)?;
+            check_units(context.view, &duties.units)?;
+            let proposal = Proposal { duties, by: context.actor, invitation: self.invitation };
+            if needs_no_second_person(context, &row, &proposal.duties)? {
+                return take_effect(context, row, proposal);
             }
             row.proposal = Some(proposal);
         }
-        Ok(if row == before { Done::unchanged(1) } else { Done::row(rows::person_key(row.id), &row) })
+        Ok(if row == before { Effects::unchanged(1) } else { Effects::row(rows::person_key(row.id), &row) })
     }
 }
 
@@ -121,29 +122,29 @@ impl Rule for Settle {
         self.duties.check_limits()
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut row = current(case.view, self.id)?;
-        check_oversees(case, &row.units)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut row = current(context.view, self.id)?;
+        check_oversees(context, &row.units)?;
         let proposal = row.proposal.take().filter(|one| one.duties == self.duties).ok_or(Rejection::OtherProposal)?;
         if self.decline {
-            return Ok(Done::row(rows::person_key(row.id), &row));
+            return Ok(Effects::row(rows::person_key(row.id), &row));
         }
-        check_oversees(case, &proposal.duties.units)?;
+        check_oversees(context, &proposal.duties.units)?;
         // A clinic with one manager has nobody else who could answer what an operator proposes for that manager.
-        if !is_only_manager(case.view, &row)? {
-            check_another_person(case, Party::Login(row.id))?;
+        if !is_only_manager(context.view, &row)? {
+            check_another_person(context, Party::Login(row.id))?;
         }
-        check_another_person(case, Party::Caller(proposal.by))?;
+        check_another_person(context, Party::Caller(proposal.by))?;
         if row.role != proposal.duties.role {
-            check_manager_agrees(case, proposal.by, proposal.duties.role)?;
+            check_manager_agrees(context, proposal.by, proposal.duties.role)?;
         }
-        take_effect(case, row, proposal)
+        take_effect(context, row, proposal)
     }
 }
 
 /// Drops the proposals that `author` made. The author of a promotion holds its link, and could regain access once somebody
 /// confirms it.
-pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
             edit.put(rows::person_key(row.id), &PersonRow { proposal: None, ..row });
@@ -154,30 +155,35 @@ pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorI
 
 /// Whether new duties apply without a second person. As with invitations, a manager decides alone about staff, and the first
 /// manager needs no approval.
-fn needs_no_second_person(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
-    if case.actor.id == row.id {
+fn needs_no_second_person(context: &RuleContext<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
+    if context.actor.id == row.id {
         return Ok(false);
     }
     let stays_staff = is_staff(row.role) && is_staff(duties.role);
     let becomes_manager = row.role != Role::Manager && duties.role == Role::Manager;
-    let is_first =
-        becomes_manager && !has_other_manager(case.view, row)? && !needs_more_than_operator(case.view, duties.role)?;
-    Ok(is_first || (stays_staff && case.actor.role == Role::Manager))
+    let is_first = becomes_manager
+        && !has_other_manager(context.view, row)?
+        && !needs_more_than_operator(context.view, duties.role)?;
+    Ok(is_first || (stays_staff && context.actor.role == Role::Manager))
 }
 
-fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invitation }: Proposal) -> Ruling {
+fn take_effect(
+    context: &RuleContext<'_>,
+    mut row: PersonRow,
+    Proposal { duties, by, invitation }: Proposal,
+) -> RuleResult {
     if is_staff(row.role) && !is_staff(duties.role) {
         // The new role needs a second factor, so sessions that began with only a password end.
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
             row.access = Access {
-                invitation: Some(ticket(invitation, case.at)),
-                invited_by: (crate::level::level(case.view)? >= crate::level::LEVEL_7).then_some(by.id),
+                invitation: Some(ticket(invitation, context.at)),
+                invited_by: (crate::level::level(context.view)? >= crate::level::LEVEL_7).then_some(by.id),
                 ..Access::default()
             };
         }
     }
-    let news = if by.id == row.id || case.actor.id == row.id {
+    let news = if by.id == row.id || context.actor.id == row.id {
         Some(Sensitive::OwnDutiesChanged)
     } else {
         [row.role, duties.role].contains(&Role::Manager).then_some(Sensitive::ManagerDutiesChanged)
@@ -185,9 +191,9 @@ fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invit
     let Duties { role, other_roles, units } = duties;
     let other_roles = (!other_roles.is_empty()).then_some(other_roles);
     let row = PersonRow { role, other_roles, units, proposal: None, ..row };
-    let mut done = Done::row(rows::person_key(row.id), &row);
+    let mut effects = Effects::row(rows::person_key(row.id), &row);
     if let Some(news) = news {
-        announce(case, &mut done.changes, news)?;
+        announce(context, &mut effects.changes, news)?;
     }
-    Ok(done)
+    Ok(effects)
 }

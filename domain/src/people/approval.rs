@@ -5,7 +5,7 @@ use super::rows::{self, PersonRow};
 use crate::id::ActorId;
 use crate::level::{LEVEL_6, level};
 use crate::outcome::Rejection;
-use crate::rule::{Case, Stop};
+use crate::rule::{RuleContext, RuleError};
 use crate::terms::{Actor, Role};
 use crate::view::{View, ViewFault};
 
@@ -23,12 +23,12 @@ pub(crate) enum Party {
 }
 
 /// Rejects the command if its actor is the same person as `party`.
-pub(crate) fn check_another_person(case: &Case<'_>, party: Party) -> Result<(), Rejection> {
+pub(crate) fn check_another_person(context: &RuleContext<'_>, party: Party) -> Result<(), Rejection> {
     let holds_certificates = |actor: Actor| actor.through.is_none() || actor.role == Role::Operator;
     let is_same = match party {
-        Party::Login(id) => id == case.actor.id,
+        Party::Login(id) => id == context.actor.id,
         Party::Caller(first) => {
-            first.id == case.actor.id || (holds_certificates(first) && holds_certificates(case.actor))
+            first.id == context.actor.id || (holds_certificates(first) && holds_certificates(context.actor))
         }
     };
     if is_same { Err(Rejection::NeedsSecondPerson) } else { Ok(()) }
@@ -37,13 +37,13 @@ pub(crate) fn check_another_person(case: &Case<'_>, party: Party) -> Result<(), 
 /// Rejects a review of the actor's own conduct while another supervisor is `in_charge`. An owner who works alone may review
 /// herself, because the warning could otherwise never end.
 pub(crate) fn check_another_reviewer(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     reviewed: ActorId,
     in_charge: impl Fn(&PersonRow) -> bool,
-) -> Result<(), Stop> {
+) -> Result<(), RuleError> {
     let could_review = |row: &PersonRow| row.id != reviewed && has_any_role(row, SUPERVISORS) && in_charge(row);
-    match check_another_person(case, Party::Login(reviewed)) {
-        Err(refusal) if rows::people(case.view)?.iter().any(could_review) => Err(refusal.into()),
+    match check_another_person(context, Party::Login(reviewed)) {
+        Err(refusal) if rows::people(context.view)?.iter().any(could_review) => Err(refusal.into()),
         _ => Ok(()),
     }
 }
@@ -54,14 +54,14 @@ pub(crate) fn is_entitled(view: &dyn View, id: ActorId, roles: &[Role]) -> Resul
 }
 
 /// Refuses the second step if the first person is no longer entitled. A step by a certificate has no person to check.
-pub(crate) fn check_first_person(view: &dyn View, first: &Actor) -> Result<(), Stop> {
+pub(crate) fn check_first_person(view: &dyn View, first: &Actor) -> Result<(), RuleError> {
     let has_lapsed = is_signed_in(first) && level(view)? >= LEVEL_6 && !is_entitled(view, first.id, &[first.role])?;
     if has_lapsed { Err(Rejection::FirstPersonLeft.into()) } else { Ok(()) }
 }
 
 /// Refuses a person who is no longer entitled to their role. Also refuses a certificate, and a person whom a program
 /// names: one human can hold several of those.
-pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), Stop> {
+pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), RuleError> {
     if !is_signed_in(actor) {
         return Err(Rejection::NeedsOwnSession.into());
     }

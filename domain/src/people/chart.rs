@@ -6,15 +6,15 @@ use super::manage::check_oversees;
 use super::rows::{self, EmergencyRow, later};
 use crate::agenda::rows::{self as agenda, AgendaFilter, AgendaOwner};
 use crate::agenda::{Slot, check_in};
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::level::{LEVEL_4, LEVEL_5, level};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::patients::rows as patients;
 use crate::records::rows as records;
 use crate::row::PAGE_ROWS_MAX;
 use crate::row::read;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Actor, AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
 use crate::time_of_day::time_of_day;
@@ -34,7 +34,8 @@ pub fn may_open_chart(
     now: ClusterTime,
     reach_ms: i64,
 ) -> Result<bool, ViewFault> {
-    let (at, now) = (now, time_of_day(view, now)?);
+    let at = now;
+    let now = time_of_day(view, now)?;
     let window = Interval { start: later(now, -reach_ms), end: later(now, reach_ms) };
     for id in &patients::same_person(view, patient)? {
         if has_booking(view, reader, *id, window)? || has_record(view, reader, *id, window)? {
@@ -46,7 +47,8 @@ pub fn may_open_chart(
 
 /// Whether an emergency access of the reader opens this chart at this time.
 pub fn has_emergency(view: &dyn View, reader: &Actor, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
-    let (now, registrations) = (time_of_day(view, at)?, patients::same_person(view, patient)?);
+    let now = time_of_day(view, at)?;
+    let registrations = patients::same_person(view, patient)?;
     // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
     let is_current = |row: &&EmergencyRow| now == at || row.at <= later(now, EMERGENCY_MS);
     Ok(rows::emergencies(view, later(now, -EMERGENCY_MS))?
@@ -81,7 +83,9 @@ fn chosen_by_others(
     id: AppointmentId,
     versions: u32,
 ) -> Result<Option<Slot>, ViewFault> {
-    let (mut before, mut chosen, mut is_cancelled) = (None, None, false);
+    let mut before = None;
+    let mut chosen = None;
+    let mut is_cancelled = false;
     for number in 1..=versions {
         let Some(version) = agenda::appointment_version(view, id, number)? else { continue };
         let is_moved = before.replace(version.slot) != Some(version.slot);
@@ -128,24 +132,26 @@ impl Rule for BreakGlass {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        case.actor.through.ok_or(Rejection::Denied)?;
-        patients::patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        context.actor.through.ok_or(Rejection::Denied)?;
+        patients::patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
         // Two accesses in one millisecond need distinct keys. An access that a cut-off unit delivers late keeps its original
         // time, or it would open the chart again.
-        let now = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
-        let at = match (case.made_at.is_some() || now != case.at).then_some(now) {
-            None => rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1)),
+        let now = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
+        let at = match (context.made_at.is_some() || now != context.at).then_some(now) {
+            None => {
+                rows::emergencies(context.view, context.at)?.first().map_or(context.at, |newest| later(newest.at, 1))
+            }
             Some(made_at) => {
-                let since = rows::emergencies(case.view, made_at)?;
+                let since = rows::emergencies(context.view, made_at)?;
                 since.iter().rev().fold(made_at, |at, other| if other.at == at { later(at, 1) } else { at })
             }
         };
-        let row = EmergencyRow { at, actor: case.actor, patient: self.0, reason: self.1.clone(), reviewed_by: None };
-        Ok(Done::row(rows::emergency_key(at, case.actor.id), &row))
+        let row = EmergencyRow { at, actor: context.actor, patient: self.0, reason: self.1.clone(), reviewed_by: None };
+        Ok(Effects::row(rows::emergency_key(at, context.actor.id), &row))
     }
 }
 
@@ -166,13 +172,13 @@ impl Rule for ReviewEmergency {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key = rows::emergency_key(self.0, self.1);
-        let row: EmergencyRow = read(case.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
-        check_oversees(case, row.actor.unit.as_slice())?;
-        if level(case.view)? >= LEVEL_5 {
-            check_another_reviewer(case, row.actor.id, |other| includes(&other.units, row.actor.unit.as_slice()))?;
+        let row: EmergencyRow = read(context.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+        check_oversees(context, row.actor.unit.as_slice())?;
+        if level(context.view)? >= LEVEL_5 {
+            check_another_reviewer(context, row.actor.id, |other| includes(&other.units, row.actor.unit.as_slice()))?;
         }
-        Ok(Done::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(case.actor.id)), ..row }))
+        Ok(Effects::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
     }
 }

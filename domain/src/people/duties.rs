@@ -4,7 +4,7 @@
 //! the person needs a second factor and a second person's approval.
 
 use super::is_staff;
-use crate::bounds::{MEMBERS_MAX, hold};
+use crate::bounds::{MEMBERS_MAX, require};
 use crate::id::UnitId;
 use crate::outcome::{Field, Rejection};
 use crate::terms::{Actor, Role, Tag};
@@ -86,8 +86,8 @@ impl Duties {
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         let is_in_order = Self::new(&self.roles(), self.units.clone()).as_ref() == Some(self);
-        hold(is_in_order && !self.mixes_operator(), Field::Kind)?;
-        hold((usize::from(is_staff(self.role))..=MEMBERS_MAX).contains(&self.units.len()), Field::Id)
+        require(is_in_order && !self.mixes_operator(), Field::Kind)?;
+        require((usize::from(is_staff(self.role))..=MEMBERS_MAX).contains(&self.units.len()), Field::Id)
     }
 }
 

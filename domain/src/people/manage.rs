@@ -5,14 +5,14 @@ use super::duties::{Duties, includes};
 use super::is_staff;
 use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
 use super::takeover::{self, RESTORE};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::directory;
 use crate::id::{ActorId, UnitId};
 use crate::level::{LEVEL_4, LEVEL_5, LEVEL_7, LEVEL_8, level};
 use crate::notices::{Sensitive, announce_in};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -57,19 +57,19 @@ impl Rule for Invite {
     fn check_limits(&self) -> Result<(), Rejection> {
         let other_roles = self.other_roles.clone().unwrap_or_default();
         Duties { role: self.role, other_roles, units: self.units.clone() }.check_limits()?;
-        contents(&[&self.profile])
+        check_contents(&[&self.profile])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_oversees(case, &self.units)?;
-        let former = rows::person(case.view, self.id)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_oversees(context, &self.units)?;
+        let former = rows::person(context.view, self.id)?;
         match &former {
-            Some(row) if may_return(case.view, row)? => check_oversees(case, &row.units)?,
-            Some(_) => return Err(Rejection::Exists { what: What::Person }.into()),
+            Some(row) if may_return(context.view, row)? => check_oversees(context, &row.units)?,
+            Some(_) => return Err(Rejection::Exists { what: ObjectKind::Person }.into()),
             None => {}
         }
-        check_units(case.view, &self.units)?;
-        hold(former.is_some() || rows::people(case.view)?.len() < PEOPLE_MAX, Field::Content)?;
+        check_units(context.view, &self.units)?;
+        require(former.is_some() || rows::people(context.view)?.len() < PEOPLE_MAX, Field::Content)?;
         let Self { id, role, units, profile, invitation, other_roles } = self.clone();
         let row = PersonRow {
             id,
@@ -77,7 +77,7 @@ impl Rule for Invite {
             units,
             profile,
             awaits_second_to: None,
-            reviewed_at: case.at,
+            reviewed_at: context.at,
             ended_at: None,
             access: Access::default(),
             other_roles,
@@ -86,7 +86,7 @@ impl Rule for Invite {
             proposal: None,
             was_manager: None,
         };
-        save_link(case, &invited(case, row, invitation)?, None)
+        save_link(context, &invited(context, row, invitation)?, None)
     }
 }
 
@@ -144,60 +144,62 @@ impl Rule for Manage {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = match rows::person(case.view, self.0)? {
-            Some(row) if matches!(self.1, Change::Reset(_)) && may_return(case.view, &row)? => {
-                PersonRow { ended_at: None, reviewed_at: case.at, ..row }
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = match rows::person(context.view, self.0)? {
+            Some(row) if matches!(self.1, Change::Reset(_)) && may_return(context.view, &row)? => {
+                PersonRow { ended_at: None, reviewed_at: context.at, ..row }
             }
-            _ => current(case.view, self.0)?,
+            _ => current(context.view, self.0)?,
         };
-        check_oversees(case, &row.units)?;
-        if self.1 != Change::Keep || !is_only_manager(case.view, &row)? {
-            check_another_person(case, Party::Login(row.id))?;
+        check_oversees(context, &row.units)?;
+        if self.1 != Change::Keep || !is_only_manager(context.view, &row)? {
+            check_another_person(context, Party::Login(row.id))?;
         }
         let is_manager = row.role == Role::Manager;
         let (row, news) = match self.1 {
-            Change::Keep => return Ok(Done::row(rows::person_key(row.id), &PersonRow { reviewed_at: case.at, ..row })),
+            Change::Keep => {
+                return Ok(Effects::row(rows::person_key(row.id), &PersonRow { reviewed_at: context.at, ..row }));
+            }
             Change::Reset(invitation) => {
                 let news = is_manager.then_some(Sensitive::ManagerReset);
-                return save_link(case, &invited(case, row, invitation)?, news);
+                return save_link(context, &invited(context, row, invitation)?, news);
             }
             Change::Confirm | Change::Vouch => {
                 if let Some(first) = row.awaits_second_to.filter(|_| self.1 == Change::Confirm) {
-                    takeover::check_manager_agrees(case, first, row.role)?;
-                    check_another_person(case, Party::Caller(first))?;
-                    check_first_person(case.view, &first)?;
+                    takeover::check_manager_agrees(context, first, row.role)?;
+                    check_another_person(context, Party::Caller(first))?;
+                    check_first_person(context.view, &first)?;
                 }
                 let is_news = is_manager && self.1 == Change::Vouch && row.awaits_second_to.is_some();
                 (PersonRow { awaits_second_to: None, ..row }, is_news.then_some(Sensitive::ManagerVouched))
             }
             Change::End => (
-                PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
+                PersonRow { ended_at: Some(context.at), access: Access::default(), proposal: None, ..row },
                 is_manager.then_some(Sensitive::ManagerEnded),
             ),
         };
-        let mut edit = Edit::new(case.view);
+        let mut edit = Edit::new(context.view);
         takeover::cancel_wait(&mut edit, row.id)?;
-        save(case, edit, &row, news)
+        save(context, edit, &row, news)
     }
 }
 
 /// Saves a person who has a new invitation link, and starts the link's waiting period if it needs one.
-fn save_link(case: &Case<'_>, row: &PersonRow, news: Option<Sensitive>) -> Ruling {
-    let mut edit = Edit::new(case.view);
+fn save_link(context: &RuleContext<'_>, row: &PersonRow, news: Option<Sensitive>) -> RuleResult {
+    let mut edit = Edit::new(context.view);
     takeover::cancel_wait(&mut edit, row.id)?;
-    let waits = takeover::begin_wait(case, &mut edit, row)?;
-    save(case, edit, row, if waits { Some(Sensitive::ManagerWaits) } else { news })
+    let waits = takeover::begin_wait(context, &mut edit, row)?;
+    save(context, edit, row, if waits { Some(Sensitive::ManagerWaits) } else { news })
 }
 
-fn save(case: &Case<'_>, mut edit: Edit<'_>, row: &PersonRow, news: Option<Sensitive>) -> Ruling {
+fn save(context: &RuleContext<'_>, mut edit: Edit<'_>, row: &PersonRow, news: Option<Sensitive>) -> RuleResult {
     edit.put(rows::person_key(row.id), row);
-    news.map_or(Ok(()), |news| announce_in(case, &mut edit, news))?;
-    Ok(Done::changed(1, edit.into_changes()))
+    news.map_or(Ok(()), |news| announce_in(context, &mut edit, news))?;
+    Ok(Effects::changed(1, edit.into_changes()))
 }
 
 /// Cancels the unused invitations and resets that `author` made, because the author holds their links.
-pub(crate) fn end_invitations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         let link_holder = row.access.invited_by.or(row.awaits_second_to.map(|first| first.id));
         if row.access.invitation.is_some() && link_holder == Some(author) {
@@ -223,13 +225,13 @@ impl Rule for NoteName {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[&self.1])
+        check_contents(&[&self.1])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        Ok(match rows::asserted_name(case.view, self.0)? {
-            Some(_) => Done::unchanged(1),
-            None => Done::row(rows::asserted_name_key(self.0), &self.1),
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        Ok(match rows::asserted_name(context.view, self.0)? {
+            Some(_) => Effects::unchanged(1),
+            None => Effects::row(rows::asserted_name_key(self.0), &self.1),
         })
     }
 }
@@ -259,21 +261,21 @@ pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Access) -> Option<bool
     Ok(changes)
 }
 
-pub(super) fn check_oversees(case: &Case<'_>, units: &[UnitId]) -> Result<(), Stop> {
-    if oversees(case.view, &case.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
+pub(super) fn check_oversees(context: &RuleContext<'_>, units: &[UnitId]) -> Result<(), RuleError> {
+    if oversees(context.view, &context.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 
-pub(super) fn check_units(view: &dyn View, units: &[UnitId]) -> Result<(), Stop> {
+pub(super) fn check_units(view: &dyn View, units: &[UnitId]) -> Result<(), RuleError> {
     for unit in units {
-        directory::rows::unit(view, *unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        directory::rows::unit(view, *unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
     }
     Ok(())
 }
 
 /// Returns the person's row, and rejects a person who is unknown or has left.
-pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, Stop> {
+pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, RuleError> {
     let row = rows::person(view, id)?.filter(|row| row.ended_at.is_none());
-    Ok(row.ok_or(Rejection::Unknown { what: What::Person })?)
+    Ok(row.ok_or(Rejection::Unknown { what: ObjectKind::Person })?)
 }
 
 fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
@@ -286,15 +288,15 @@ pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
 
 /// Returns the row with a new invitation. The holder of the link can become this person, so a reset needs the same approval as an
 /// invitation.
-fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
-    let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager)
-        || (is_only_manager(case.view, &row)? && !takeover::needs_more_than_operator(case.view, row.role)?);
-    let invitation = Some(ticket(digest, case.at));
+fn invited(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
+    let is_enough = (is_staff(row.role) && context.actor.role == Role::Manager)
+        || (is_only_manager(context.view, &row)? && !takeover::needs_more_than_operator(context.view, row.role)?);
+    let invitation = Some(ticket(digest, context.at));
     Ok(PersonRow {
-        awaits_second_to: (!is_enough).then_some(case.actor),
+        awaits_second_to: (!is_enough).then_some(context.actor),
         access: Access {
             invitation,
-            invited_by: (level(case.view)? >= LEVEL_7).then_some(case.actor.id),
+            invited_by: (level(context.view)? >= LEVEL_7).then_some(context.actor.id),
             ..Access::default()
         },
         ..row

@@ -10,14 +10,14 @@
 use super::approval::{Party, check_another_person, check_first_person, check_own_session};
 use super::manage::{check_oversees, check_units};
 use super::rows::{asserted_name_key, later};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::id::{ActorId, UnitId};
 use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::members::abroad::{check_basis, is_country};
 use crate::notices::{Sensitive, announce};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::row::{Edit, KeyRange, all, key, prefix, put, read};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::time_of_day::time_of_day;
@@ -92,7 +92,7 @@ pub struct ProgramRow {
     pub secret: Option<Tag>,
     /// A change that awaits a second person's confirmation.
     #[n(5)]
-    pub proposal: Option<Proposed>,
+    pub proposal: Option<ProposedGrant>,
     /// The digest and the expiry of each access token, oldest first.
     #[n(6)]
     pub tokens: Vec<(Tag, ClusterTime)>,
@@ -112,7 +112,7 @@ pub struct ProgramRow {
 
 /// A proposal of a new secret or a wider grant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Proposed {
+pub struct ProposedGrant {
     #[n(0)]
     pub grant: Grant,
     /// `None` keeps the secret.
@@ -153,18 +153,19 @@ impl ProgramRow {
         Actor { id: self.id, role: self.grant.role, unit: self.grant.unit, through: None }
     }
 
-    fn confirmed(self, case: &Case<'_>, seen_version: u32) -> Result<Self, Stop> {
+    fn confirmed(self, context: &RuleContext<'_>, seen_version: u32) -> Result<Self, RuleError> {
         let waiting = self.proposal.filter(|_| self.version == seen_version);
-        let Proposed { grant, secret, by } = waiting.ok_or(Rejection::OtherProposal)?;
-        check_oversees(case, grant.unit.as_slice())?;
-        check_another_person(case, Party::Login(by.id))?;
-        check_first_person(case.view, &by)?;
-        check_basis(case.view, &self.country)?;
+        let ProposedGrant { grant, secret, by } = waiting.ok_or(Rejection::OtherProposal)?;
+        check_oversees(context, grant.unit.as_slice())?;
+        check_another_person(context, Party::Login(by.id))?;
+        check_first_person(context.view, &by)?;
+        check_basis(context.view, &self.country)?;
         let row = Self { grant, proposal: None, ..self };
         if secret.is_none() {
             return Ok(row);
         }
-        let (used_at, seen_by) = (time_of_day(case.view, case.at)?, (level(case.view)? >= LEVEL_8).then_some(by.id));
+        let used_at = time_of_day(context.view, context.at)?;
+        let seen_by = (level(context.view)? >= LEVEL_8).then_some(by.id);
         Ok(Self { secret, tokens: Vec::new(), used_at, seen_by, is_exposed: None, ..row })
     }
 }
@@ -193,7 +194,7 @@ pub fn without_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
     Ok(changes)
 }
 
-pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|asked| asked.by.id == author)) {
         edit.put(program_key(row.id), &ProgramRow { proposal: None, ..row });
     }
@@ -265,51 +266,56 @@ impl Rule for ManageProgram {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         if let ProgramStep::Register { name, country, .. } = &self.1 {
-            hold(is_country(country), Field::Country).and(contents(&[name]))?;
+            require(is_country(country), Field::Country).and(check_contents(&[name]))?;
         }
-        hold(self.1.grant().is_none_or(|grant| matches!(grant.role, Role::Integration | Role::Reception)), Field::Kind)
+        require(
+            self.1.grant().is_none_or(|grant| matches!(grant.role, Role::Integration | Role::Reception)),
+            Field::Kind,
+        )
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         // A secret opens charts, which operators must not read. They may only take access away.
         if self.1 != ProgramStep::End {
-            check_own_session(case.view, &case.actor)?;
-            if case.actor.role == Role::Operator {
+            check_own_session(context.view, &context.actor)?;
+            if context.actor.role == Role::Operator {
                 return Err(Rejection::Denied.into());
             }
         }
-        let stored = program(case.view, self.0)?;
+        let stored = program(context.view, self.0)?;
         for grant in stored.iter().map(|row| row.grant).chain(self.1.grant()) {
-            check_oversees(case, grant.unit.as_slice())?;
-            check_units(case.view, grant.unit.as_slice())?;
+            check_oversees(context, grant.unit.as_slice())?;
+            check_units(context.view, grant.unit.as_slice())?;
         }
         let version = stored.as_ref().map_or(1, |row| row.version.saturating_add(1));
-        hold(stored.is_some() || programs(case.view)?.len() < PROGRAMS_MAX, Field::Content)?;
-        let row = ProgramRow { version, ..self.changed(case, stored.filter(|row| !row.is_ended))? };
-        let mut done = Done::row(program_key(self.0), &row);
+        require(stored.is_some() || programs(context.view)?.len() < PROGRAMS_MAX, Field::Content)?;
+        let row = ProgramRow { version, ..self.changed(context, stored.filter(|row| !row.is_ended))? };
+        let mut effects = Effects::row(program_key(self.0), &row);
         if let ProgramStep::Register { name, .. } = &self.1 {
-            put(&mut done.changes, asserted_name_key(self.0), name);
+            put(&mut effects.changes, asserted_name_key(self.0), name);
         }
         let news = match self.1 {
             ProgramStep::Confirm(_) => Sensitive::ProgramConfirmed,
             ProgramStep::End => Sensitive::ProgramEnded,
             _ if row.proposal.is_some() => Sensitive::ProgramProposed,
-            _ => return Ok(done),
+            _ => return Ok(effects),
         };
-        announce(case, &mut done.changes, news)?;
-        Ok(done)
+        announce(context, &mut effects.changes, news)?;
+        Ok(effects)
     }
 }
 
 impl ManageProgram {
     /// Returns the row after this step. A new proposal replaces the pending one, and does not inherit its secret: otherwise the
     /// person who knows that secret could confirm it.
-    fn changed(&self, case: &Case<'_>, current: Option<ProgramRow>) -> Result<ProgramRow, Stop> {
-        let propose = |grant, secret| Some(Proposed { grant, secret, by: case.actor });
+    fn changed(&self, context: &RuleContext<'_>, current: Option<ProgramRow>) -> Result<ProgramRow, RuleError> {
+        let propose = |grant, secret| Some(ProposedGrant { grant, secret, by: context.actor });
         Ok(match (self.1.clone(), current) {
             (ProgramStep::Register { country, grant, secret, .. }, None) => {
-                check_basis(case.view, &country)?;
-                let (id, proposal, tokens) = (self.0, propose(grant, Some(secret)), Vec::new());
+                check_basis(context.view, &country)?;
+                let id = self.0;
+                let proposal = propose(grant, Some(secret));
+                let tokens = Vec::new();
                 ProgramRow {
                     id,
                     version: 0,
@@ -318,14 +324,16 @@ impl ManageProgram {
                     secret: None,
                     proposal,
                     tokens,
-                    used_at: case.at,
+                    used_at: context.at,
                     is_ended: false,
                     seen_by: None,
                     is_exposed: None,
                 }
             }
-            (ProgramStep::Register { .. }, Some(_)) => return Err(Rejection::Exists { what: What::Person }.into()),
-            (_, None) => return Err(Rejection::Unknown { what: What::Person }.into()),
+            (ProgramStep::Register { .. }, Some(_)) => {
+                return Err(Rejection::Exists { what: ObjectKind::Person }.into());
+            }
+            (_, None) => return Err(Rejection::Unknown { what: ObjectKind::Person }.into()),
             (ProgramStep::NewSecret(secret), Some(row)) => {
                 ProgramRow { proposal: propose(row.grant, Some(secret)), ..row }
             }
@@ -334,7 +342,7 @@ impl ManageProgram {
                 let grant = row.grant.narrowed_by(asked);
                 ProgramRow { grant, proposal: propose(asked, None).filter(|_| grant != asked), ..row }
             }
-            (ProgramStep::Confirm(seen_version), Some(row)) => row.confirmed(case, seen_version)?,
+            (ProgramStep::Confirm(seen_version), Some(row)) => row.confirmed(context, seen_version)?,
             (ProgramStep::Decline, Some(row)) => ProgramRow { proposal: None, ..row },
             (ProgramStep::End, Some(row)) => {
                 ProgramRow { secret: None, proposal: None, tokens: Vec::new(), is_ended: true, ..row }
@@ -378,13 +386,13 @@ impl Rule for IssueToken {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let now = time_of_day(case.view, case.at)?;
-        let row = program(case.view, self.program)?.filter(|row| row.takes_secret(self.secret, now));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let now = time_of_day(context.view, context.at)?;
+        let row = program(context.view, self.program)?.filter(|row| row.takes_secret(self.secret, now));
         let mut row = ProgramRow { used_at: now, ..row.ok_or(Rejection::SignInRefused)? };
         row.tokens.retain(|(token, until)| now < *until && *token != self.token);
         row.tokens.push((self.token, later(now, TOKEN_MS)));
         row.tokens.drain(..row.tokens.len().saturating_sub(TOKENS_MAX));
-        Ok(Done::row(program_key(row.id), &row))
+        Ok(Effects::row(program_key(row.id), &row))
     }
 }

@@ -2,14 +2,14 @@
 
 use super::is_staff;
 use super::rows::{self, Access, PersonRow, Ticket, later};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::digest;
 use crate::id::ActorId;
 use crate::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
 use crate::row::read;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::time_of_day::time_of_day;
@@ -51,8 +51,8 @@ impl Authenticate {
         row
     }
 
-    fn saved(&self, row: PersonRow) -> Done {
-        Done::row(rows::person_key(row.id), &self.swap_counts(row))
+    fn saved(&self, row: PersonRow) -> Effects {
+        Effects::row(rows::person_key(row.id), &self.swap_counts(row))
     }
 }
 
@@ -158,30 +158,30 @@ impl Rule for Authenticate {
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.1 {
             Step::Enrol { secrets, recovery_codes, .. } => {
-                hold(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
-                contents(&[secrets])
+                require(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
+                check_contents(&[secrets])
             }
-            Step::ChangePassword { secrets, .. } => contents(&[secrets]),
+            Step::ChangePassword { secrets, .. } => check_contents(&[secrets]),
             Step::SignIn { .. } | Step::Extend { .. } | Step::Fail | Step::SignOut(_) => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if let Step::Extend { checked, factor, session, .. } = self.1 {
-            let mut done = Self(self.0, Step::SignIn { checked, factor, session }, self.2).decide(case)?;
-            if done.refusal.is_none() {
-                announce(case, &mut done.changes, Sensitive::WorkExtended)?;
+            let mut effects = Self(self.0, Step::SignIn { checked, factor, session }, self.2).decide(context)?;
+            if effects.refusal.is_none() {
+                announce(context, &mut effects.changes, Sensitive::WorkExtended)?;
             }
-            return Ok(Done { changed: true, ..done });
+            return Ok(Effects { changed: true, ..effects });
         }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
-        let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
-        let row = rows::person(case.view, self.0)?.map(|row| self.swap_counts(row));
-        let is_noted = matches!(self.1, Step::SignIn { .. }) && level(case.view)? >= LEVEL_6;
+        let at = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
+        let row = rows::person(context.view, self.0)?.map(|row| self.swap_counts(row));
+        let is_noted = matches!(self.1, Step::SignIn { .. }) && level(context.view)? >= LEVEL_6;
         let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
-        if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
+        if context.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
             let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, signed_in_at, ..row }));
-            return Ok(row.map_or(Done::unchanged(1), |row| self.saved(row)));
+            return Ok(row.map_or(Effects::unchanged(1), |row| self.saved(row)));
         }
         if let Some(row) = &row
             && let Some(access) = self.1.accepted(row, at)
@@ -189,16 +189,16 @@ impl Rule for Authenticate {
             return Ok(self.saved(PersonRow { access, signed_in_at, ..row.clone() }));
         }
         let day = rows::failed_sign_ins_key(at);
-        let mut done = Done::row(day.clone(), &read::<u32>(case.view, &day)?.unwrap_or(0).saturating_add(1));
+        let mut effects = Effects::row(day.clone(), &read::<u32>(context.view, &day)?.unwrap_or(0).saturating_add(1));
         // Attempts during a lockout do not prolong it.
         if let Some(mut row) = row.filter(|row| !row.is_locked(at)) {
             row.access.failures += 1;
             if row.access.failures == FAILURES_MAX {
                 (row.access.failures, row.access.locked_until) = (0, Some(later(at, LOCKOUT_MS)));
             }
-            done.changes.extend(self.saved(row).changes);
+            effects.changes.extend(self.saved(row).changes);
         }
-        Ok(Done { refusal: Some(Rejection::SignInRefused), ..done })
+        Ok(Effects { refusal: Some(Rejection::SignInRefused), ..effects })
     }
 }
 

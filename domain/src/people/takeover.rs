@@ -17,8 +17,8 @@ use crate::id::ActorId;
 use crate::level::{LEVEL_8, level};
 use crate::outcome::Rejection;
 use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix};
-use crate::rule::{Case, Stop};
-use crate::terms::{Actor, Role, Through};
+use crate::rule::{RuleContext, RuleError};
+use crate::terms::{Actor, Role, ViaProgram};
 use crate::view::{Changes, View, ViewFault};
 use crate::waits;
 
@@ -26,7 +26,7 @@ use crate::waits;
 /// program asserts, because the rules below level 8 then let the operator confirm, who has the recovery key on that day.
 pub(super) const RESTORE: Actor = {
     let nobody = ActorId::from_bytes([0; 16]);
-    Actor { id: nobody, role: Role::Node, unit: None, through: Some(Through { program: nobody, is_asserted: true }) }
+    Actor { id: nobody, role: Role::Node, unit: None, through: Some(ViaProgram { program: nobody, is_asserted: true }) }
 };
 
 /// Whether an invitation link for this role needs more than an operator's approval.
@@ -46,9 +46,10 @@ pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &
 }
 
 /// Refuses the confirmation of a login of this role, if it needs a manager and neither of the two people is one.
-pub(super) fn check_manager_agrees(case: &Case<'_>, first: Actor, role: Role) -> Result<(), Stop> {
-    let is_needed = needs_more_than_operator(case.view, role)? || first == RESTORE && level(case.view)? >= LEVEL_8;
-    if is_needed && !is_manager(&first) && !is_manager(&case.actor) {
+pub(super) fn check_manager_agrees(context: &RuleContext<'_>, first: Actor, role: Role) -> Result<(), RuleError> {
+    let is_needed =
+        needs_more_than_operator(context.view, role)? || first == RESTORE && level(context.view)? >= LEVEL_8;
+    if is_needed && !is_manager(&first) && !is_manager(&context.actor) {
         return Err(Rejection::NeedsManager.into());
     }
     Ok(())
@@ -59,11 +60,12 @@ fn is_manager(actor: &Actor) -> bool {
 }
 
 /// Starts the waiting period of a new link if it needs one, and returns whether it does.
-pub(super) fn begin_wait(case: &Case<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
+pub(super) fn begin_wait(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
     let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
-    let waits = needs_more_than_operator(case.view, row.role)? && !rows::people(case.view)?.iter().any(could_confirm);
+    let waits =
+        needs_more_than_operator(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
     if waits {
-        edit.put(wait_key(row.id), &waits::due_after(case.view, waits::ANNOUNCED_DAYS)?);
+        edit.put(wait_key(row.id), &waits::due_after(context.view, waits::ANNOUNCED_DAYS)?);
     }
     Ok(waits)
 }
@@ -76,11 +78,11 @@ pub(super) fn cancel_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), Vi
 }
 
 /// Activates the links whose waiting period is over at this minute.
-pub(crate) fn finish_waits(case: &Case<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
-    for (person, _) in waiting_managers(case.view)?.into_iter().filter(|(_, due)| *due <= minute) {
+pub(crate) fn finish_waits(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
+    for (person, _) in waiting_managers(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
         edit.delete(wait_key(person));
-        let Some(row) = rows::person(case.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
-        let invitation = row.access.invitation.map(|waiting| ticket(waiting.digest, case.at));
+        let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
+        let invitation = row.access.invitation.map(|waiting| ticket(waiting.digest, context.at));
         let access = Access { invitation, ..row.access.clone() };
         edit.put(rows::person_key(person), &PersonRow { awaits_second_to: None, access, ..row });
     }

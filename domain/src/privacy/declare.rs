@@ -1,19 +1,19 @@
 //! Declares the fate of a server or a copy that is out of use. Only an operator can know it, and the erasure reports repeat the
 //! declaration.
 
-use super::rows::{self, Holder};
+use super::rows::{self, KeyHolder};
 use crate::archive::rows::{archive_copies, forgotten_copies};
 use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::layout::is_removed;
-use crate::outcome::{Rejection, What};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::outcome::{ObjectKind, Rejection};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// An operator declares that the disks of a removed node, or a forgotten copy, are destroyed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct DeclareDestroyed(#[n(0)] pub Holder);
+pub struct DeclareDestroyed(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareDestroyed {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
@@ -28,18 +28,18 @@ impl Rule for DeclareDestroyed {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_out_of_use(case.view, self.0)?;
-        if rows::destroyed_at(case.view, self.0)?.is_some() {
-            return Ok(Done::unchanged(1));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_out_of_use(context.view, self.0)?;
+        if rows::destroyed_at(context.view, self.0)?.is_some() {
+            return Ok(Effects::unchanged(1));
         }
-        Ok(Done::row(rows::destroyed_key(self.0), &case.at))
+        Ok(Effects::row(rows::destroyed_key(self.0), &context.at))
     }
 }
 
 /// An operator declares that a removed node or a forgotten copy is stolen or lost, so that nobody can clean it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct DeclareStolen(#[n(0)] pub Holder);
+pub struct DeclareStolen(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareStolen {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
@@ -54,25 +54,25 @@ impl Rule for DeclareStolen {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        check_out_of_use(case.view, self.0)?;
-        if rows::stolen_at(case.view, self.0)?.is_some() {
-            return Ok(Done::unchanged(1));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_out_of_use(context.view, self.0)?;
+        if rows::stolen_at(context.view, self.0)?.is_some() {
+            return Ok(Effects::unchanged(1));
         }
-        Ok(Done::row(rows::stolen_key(self.0), &case.at))
+        Ok(Effects::row(rows::stolen_key(self.0), &context.at))
     }
 }
 
-fn check_out_of_use(view: &dyn View, holder: Holder) -> Result<(), Stop> {
+fn check_out_of_use(view: &dyn View, holder: KeyHolder) -> Result<(), RuleError> {
     let is_out_of_use = match holder {
-        Holder::Node(node) => {
-            crate::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: What::Node })?;
+        KeyHolder::Node(node) => {
+            crate::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
             is_removed(view, node)?
         }
-        Holder::Copy(copy) => {
+        KeyHolder::Copy(copy) => {
             let is_used = archive_copies(view)?.iter().any(|(id, _)| *id == copy);
             if !is_used && forgotten_copies(view)?.iter().all(|(id, _)| *id != copy) {
-                return Err(Rejection::Unknown { what: What::Copy }.into());
+                return Err(Rejection::Unknown { what: ObjectKind::Copy }.into());
             }
             !is_used
         }

@@ -1,7 +1,7 @@
 //! Carries an erasure out, and records what follows it.
 
-use super::request::{choose, done, step, stopped};
-use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
+use super::request::{choose, into_effects, step, stopped};
+use super::rows::{self, Basis, ErasureRow, ErasureTarget, Interruption, Stage};
 use super::sweep::{destroy_key, sweep};
 use super::wait::undrained_units;
 use crate::id::PatientId;
@@ -10,7 +10,7 @@ use crate::notices::Sensitive;
 use crate::outcome::Rejection;
 use crate::planted::{Bug, planted};
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -38,53 +38,54 @@ impl Rule for Erase {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let Some(row @ ErasureRow { stage: Stage::Waiting(due), .. }) = rows::erasure(case.view, self.0)? else {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Some(row @ ErasureRow { stage: Stage::Waiting(due), .. }) = rows::erasure(context.view, self.0)? else {
             return Err(Rejection::NotThisStep.into());
         };
-        if waits::minute(case.view)? < due || !undrained_units(case.view, due, case.at)?.is_empty() {
+        if waits::minute(context.view)? < due || !undrained_units(context.view, due, context.at)?.is_empty() {
             return Err(Rejection::StillWaiting.into());
         }
-        if let Some(cause) = obstacle(case, &row)? {
-            let cancelled = step(case, &stopped(row, case, cause), Some(Sensitive::ErasureCancelled))?;
-            return Ok(Done { refusal: Some(Rejection::NotThisStep), ..cancelled });
+        if let Some(cause) = obstacle(context, &row)? {
+            let cancelled = step(context, &stopped(row, context, cause), Some(Sensitive::ErasureCancelled))?;
+            return Ok(Effects { refusal: Some(Rejection::NotThisStep), ..cancelled });
         }
-        erase(case, Edit::new(case.view), row)
+        erase(context, Edit::new(context.view), row)
     }
 }
 
-fn obstacle(case: &Case<'_>, row: &ErasureRow) -> Result<Option<Interruption>, ViewFault> {
-    let (officer, manager) = (row.requested_by, row.confirmed.map(|(manager, _)| manager));
+fn obstacle(context: &RuleContext<'_>, row: &ErasureRow) -> Result<Option<Interruption>, ViewFault> {
+    let officer = row.requested_by;
+    let manager = row.confirmed.map(|(manager, _)| manager);
     for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
-        if !person.map_or(Ok(false), |person| people::is_entitled(case.view, person.id, &[role]))? {
+        if !person.map_or(Ok(false), |person| people::is_entitled(context.view, person.id, &[role]))? {
             return Ok(Some(Interruption::AccessChanged));
         }
     }
     let mut left = BTreeSet::new();
-    for Chosen { patient, .. } in &row.patients {
+    for ErasureTarget { patient, .. } in &row.patients {
         // An erasure list that was loaded meanwhile may have erased some of the patients.
-        left.extend((!patients::rows::is_erased(case.view, *patient)?).then_some(*patient));
+        left.extend((!patients::rows::is_erased(context.view, *patient)?).then_some(*patient));
     }
-    match choose(case, row.basis, &Vec::from_iter(left.iter().copied())) {
+    match choose(context, row.basis, &Vec::from_iter(left.iter().copied())) {
         // An erasure list names each registration separately, so it need not include the merged ones.
         Ok(now) if row.basis == Basis::Doubted || now.iter().all(|one| left.contains(&one.patient)) => Ok(None),
-        Err(Stop::Fault(fault)) => Err(fault),
-        Err(Stop::Rejected(Rejection::OnHold { .. })) => Ok(Some(Interruption::Hold)),
-        Ok(_) | Err(Stop::Rejected(_)) => Ok(Some(Interruption::PatientChanged)),
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(Rejection::OnHold { .. })) => Ok(Some(Interruption::Hold)),
+        Ok(_) | Err(RuleError::Rejected(_)) => Ok(Some(Interruption::PatientChanged)),
     }
 }
 
-pub(super) fn erase(case: &Case<'_>, mut edit: Edit<'_>, row: ErasureRow) -> Ruling {
-    row.patients.iter().try_for_each(|one| destroy_key(&mut edit, one.patient, case.at))?;
+pub(super) fn erase(context: &RuleContext<'_>, mut edit: Edit<'_>, row: ErasureRow) -> RuleResult {
+    row.patients.iter().try_for_each(|one| destroy_key(&mut edit, one.patient, context.at))?;
     if planted(Bug::EraseTakesAnother)
-        && let Some((other, _)) = patients::rows::patients(case.view, None, 1)?.pop()
+        && let Some((other, _)) = patients::rows::patients(context.view, None, 1)?.pop()
     {
-        destroy_key(&mut edit, other, case.at)?;
+        destroy_key(&mut edit, other, context.at)?;
     }
-    purge::note_key_change(&mut edit, case.at)?;
-    let row = ErasureRow { stage: Stage::Erased { at: case.at, purge: None }, ..row };
+    purge::note_key_change(&mut edit, context.at)?;
+    let row = ErasureRow { stage: Stage::Erased { at: context.at, purge: None }, ..row };
     row.save(&mut edit)?;
-    Ok(done(&row, edit))
+    Ok(into_effects(&row, edit))
 }
 
 /// Deletes some rows of the erasure with this number. The entry that finds none left asks the nodes to purge.
@@ -104,14 +105,15 @@ impl Rule for Sweep {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(mut row @ ErasureRow { stage: Stage::Erased { at, purge: None }, .. }) =
-            rows::erasure(case.view, self.0)?
+            rows::erasure(context.view, self.0)?
         else {
             return Err(Rejection::NotThisStep.into());
         };
         let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
-        let (mut edit, mut room) = (Edit::new(case.view), SWEEP_OBJECTS_MAX);
+        let mut edit = Edit::new(context.view);
+        let mut room = SWEEP_OBJECTS_MAX;
         for one in &row.patients {
             if room > 0 {
                 room -= sweep(&mut edit, one.patient, room, &mut sources)?;
@@ -122,7 +124,7 @@ impl Rule for Sweep {
             row.stage = Stage::Erased { at, purge: Some(purge::request(&mut edit)?) };
         }
         row.save(&mut edit)?;
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
@@ -143,10 +145,10 @@ impl Rule for Release {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut edit = Edit::new(case.view);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
         let is_new = imports::release(&mut edit, self.0)?.ok_or(Rejection::NotThisStep)?;
         super::tokens::release(&mut edit, self.0)?;
-        Ok(if is_new { Done::changed(0, edit.into_changes()) } else { Done::unchanged(0) })
+        Ok(if is_new { Effects::changed(0, edit.into_changes()) } else { Effects::unchanged(0) })
     }
 }

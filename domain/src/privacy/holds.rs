@@ -1,14 +1,14 @@
 //! Legal holds. One officer sets a hold, and two people lift it.
 
 use super::rows::{self, HoldRow};
-use crate::bounds::contents;
+use crate::bounds::check_contents;
 use crate::id::{ActorId, PatientId};
 use crate::level::{LEVEL_5, LEVEL_6, level};
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::patients::rows::patient;
 use crate::people::{self, Party, SUPERVISORS};
 use crate::row::{Edit, KeyRange, decode, each, prefix};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Actor, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -29,15 +29,15 @@ impl Rule for SetHold {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?.erased_at.is_some() {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?.erased_at.is_some() {
             return Err(Rejection::PatientErased.into());
         }
-        let row = HoldRow { at: case.at, by: case.actor, reason: self.1.clone(), lifted_by: None };
-        Ok(Done::row(rows::hold_key(self.0), &row))
+        let row = HoldRow { at: context.at, by: context.actor, reason: self.1.clone(), lifted_by: None };
+        Ok(Effects::row(rows::hold_key(self.0), &row))
     }
 }
 
@@ -58,14 +58,14 @@ impl Rule for LiftHold {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        people::check_own_session(case.view, &case.actor)?;
-        let row = rows::hold(case.view, self.0)?.ok_or(Rejection::NotThisStep)?;
-        let Some(first) = first_lifter(case.view, &row)? else {
-            return Ok(Done::row(rows::hold_key(self.0), &HoldRow { lifted_by: Some(case.actor), ..row }));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        people::check_own_session(context.view, &context.actor)?;
+        let row = rows::hold(context.view, self.0)?.ok_or(Rejection::NotThisStep)?;
+        let Some(first) = first_lifter(context.view, &row)? else {
+            return Ok(Effects::row(rows::hold_key(self.0), &HoldRow { lifted_by: Some(context.actor), ..row }));
         };
-        people::check_another_person(case, Party::Login(first.id))?;
-        Ok(Done::changed(2, Changes::from([(rows::hold_key(self.0), None)])))
+        people::check_another_person(context, Party::Login(first.id))?;
+        Ok(Effects::changed(2, Changes::from([(rows::hold_key(self.0), None)])))
     }
 }
 
@@ -79,8 +79,12 @@ pub fn first_lifter(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, Vi
     Ok((level(view)? < LEVEL_6 || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
 }
 
-pub(crate) fn end_liftings_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
-    each(case.view, KeyRange::with_start(vec![prefix::HOLD.byte()]), &mut |key, value| {
+pub(crate) fn end_liftings_by(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
+    each(context.view, KeyRange::with_start(vec![prefix::HOLD.byte()]), &mut |key, value| {
         let row: HoldRow = decode(key, value)?;
         if row.lifted_by.is_some_and(|first| first.id == author) {
             edit.put(key.to_vec(), &HoldRow { lifted_by: None, ..row });

@@ -3,7 +3,7 @@
 //! If the restored rows lack a server's node id, or assign it to another server, the server is recorded as a copy that is out of
 //! use.
 
-use super::rows::{self, Holder, Stage};
+use super::rows::{self, KeyHolder, Stage};
 use crate::archive::rows::{
     CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_key, forgotten_copy_key,
 };
@@ -24,13 +24,13 @@ pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Resul
     if level::level(view)? >= LEVEL_5
         && let Some(row) = members::node(view, node)?
     {
-        match rows::destroyed_at(view, Holder::Node(node))? {
-            Some(_) => edit.delete(rows::destroyed_key(Holder::Node(node))),
+        match rows::destroyed_at(view, KeyHolder::Node(node))? {
+            Some(_) => edit.delete(rows::destroyed_key(KeyHolder::Node(node))),
             None => note_computer(&mut edit, view, node, &row, at)?,
         }
-        if let Some(stolen_at) = rows::stolen_at(view, Holder::Node(node))? {
-            edit.delete(rows::stolen_key(Holder::Node(node)));
-            edit.put(rows::stolen_key(Holder::Copy(id_of_computer(node, &row))), &stolen_at);
+        if let Some(stolen_at) = rows::stolen_at(view, KeyHolder::Node(node))? {
+            edit.delete(rows::stolen_key(KeyHolder::Node(node)));
+            edit.put(rows::stolen_key(KeyHolder::Copy(id_of_computer(node, &row))), &stolen_at);
         }
     }
     Ok(edit.into_changes())
@@ -89,7 +89,7 @@ pub(super) fn note_later_holders(edit: &mut Edit<'_>, newest: &dyn View, at: Clu
     }
     for (node, row) in members::every_node(newest)? {
         let is_known = members::node(edit, node)?.is_some_and(|then| then.joined_at == row.joined_at);
-        if !is_known && rows::destroyed_at(newest, Holder::Node(node))?.is_none() {
+        if !is_known && rows::destroyed_at(newest, KeyHolder::Node(node))?.is_none() {
             note_computer(edit, newest, node, &row, at)?;
         }
     }

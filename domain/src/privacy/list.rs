@@ -1,12 +1,12 @@
 //! The erasure list in a running cluster: signing it, and loading a list that is newer than a restored archive.
 
 use super::erase::erase;
-use super::request::{done, stopped};
+use super::request::{into_effects, stopped};
 use super::retention::retention;
-use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, ListSignature, PrivacyHead, Stage};
+use super::rows::{self, Basis, ErasureRow, ErasureTarget, Interruption, ListSignature, PrivacyHead, Stage};
 use super::sweep::list_key;
 use crate::audit::rows::audit_of_patient;
-use crate::bounds::{hold, times};
+use crate::bounds::{check_times, require};
 use crate::id::{KeyId, PatientId};
 use crate::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
 use crate::level::LEVEL_5;
@@ -15,7 +15,7 @@ use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
 use crate::patients::rows::is_erased;
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, last_id};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Role;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Module, Object};
@@ -28,7 +28,7 @@ pub const LISTED_MAX: usize = 100;
 
 /// One line of an erasure list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Listed {
+pub struct ErasureListEntry {
     /// The key that was destroyed.
     #[n(0)]
     pub key: KeyId,
@@ -44,7 +44,7 @@ pub struct Listed {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn holders(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<Vec<Listed>, ViewFault> {
+pub fn holders(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<Vec<ErasureListEntry>, ViewFault> {
     let mut patients = BTreeMap::new();
     if !list.is_empty() {
         each(view, KeyRange::with_start(PATIENT_KEYS.to_vec()), &mut |row, value| {
@@ -55,26 +55,29 @@ pub fn holders(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<V
             Ok(())
         })?;
     }
-    Ok(list.iter().map(|(key, at)| Listed { key: *key, at: *at, patient: patients.get(key).copied() }).collect())
+    Ok(list
+        .iter()
+        .map(|(key, at)| ErasureListEntry { key: *key, at: *at, patient: patients.get(key).copied() })
+        .collect())
 }
 
 /// The patients of these lines who are not erased yet.
-pub(super) fn living(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, ViewFault> {
+pub(super) fn not_yet_erased(view: &dyn View, lines: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
     let mut chosen = Vec::new();
     for (patient, key) in lines.iter().filter_map(|line| Some((line.patient?, line.key))) {
         if data_key(view, KeyOwner::Patient(patient))?.is_some_and(|own| own.key_id == key)
             && let Some(term) = retention(view, patient)?
         {
-            chosen.push(Chosen { patient, has_chart: term.has_chart, last_entry: term.last_entry });
+            chosen.push(ErasureTarget { patient, has_chart: term.has_chart, last_entry: term.last_entry });
         }
     }
     Ok(chosen)
 }
 
 /// The patients of these lines who are neither erased nor hidden by a doubted erasure.
-pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, ViewFault> {
+pub(super) fn visible(view: &dyn View, lines: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
     let mut chosen = Vec::new();
-    for one in living(view, lines)? {
+    for one in not_yet_erased(view, lines)? {
         chosen.extend((!rows::is_hidden(view, one.patient)?).then_some(one));
     }
     Ok(chosen)
@@ -85,7 +88,7 @@ pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, 
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_changed_since(view: &dyn View, line: &Listed) -> Result<bool, ViewFault> {
+pub fn is_changed_since(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
     let recoveries = cluster(view)?.and_then(|row| row.recoveries).unwrap_or_default();
     let came_back = recoveries.iter().map(|row| row.at).find(|at| *at >= line.at);
     let (Some(patient), Some(came_back)) = (line.patient, came_back) else { return Ok(false) };
@@ -116,7 +119,7 @@ pub fn is_changed_since(view: &dyn View, line: &Listed) -> Result<bool, ViewFaul
 pub struct LoadList {
     /// An empty list states that no newer erasure list exists.
     #[n(0)]
-    pub lines: Vec<Listed>,
+    pub lines: Vec<ErasureListEntry>,
     /// The node has verified the list with the cluster's current key.
     #[n(1)]
     pub is_verified: bool,
@@ -132,54 +135,57 @@ impl Rule for LoadList {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.lines.len() <= LISTED_MAX, Field::Patients)?;
-        self.lines.iter().try_for_each(|line| times(&[line.at]))
+        require(self.lines.len() <= LISTED_MAX, Field::Patients)?;
+        self.lines.iter().try_for_each(|line| check_times(&[line.at]))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let mut edit = Edit::new(case.view);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
         if self.lines.is_empty() {
-            let list_checked_in = cluster(case.view)?.map_or(0, |row| row.incarnation());
-            edit.put(rows::privacy_head_key(), &PrivacyHead { list_checked_in, ..rows::privacy_head(case.view)? });
+            let list_checked_in = cluster(context.view)?.map_or(0, |row| row.incarnation());
+            edit.put(rows::privacy_head_key(), &PrivacyHead { list_checked_in, ..rows::privacy_head(context.view)? });
         }
         for line in self.lines.iter().filter(|_| self.is_verified) {
-            if is_changed_since(case.view, line)? {
+            if is_changed_since(context.view, line)? {
                 return Err(Rejection::NotThisStep.into());
             }
             list_key(&mut edit, line.key, line.at)?;
         }
-        let patients =
-            if self.is_verified { living(case.view, &self.lines)? } else { visible(case.view, &self.lines)? };
+        let patients = if self.is_verified {
+            not_yet_erased(context.view, &self.lines)?
+        } else {
+            visible(context.view, &self.lines)?
+        };
         if patients.is_empty() {
-            Ok(Done::changed(0, edit.into_changes()))
+            Ok(Effects::changed(0, edit.into_changes()))
         } else if self.is_verified {
             // Cancel undecided erasures whose patients are all erased, so that nobody is asked to decide about them.
-            for other in rows::open_erasures(case.view)?.into_iter().filter(ErasureRow::is_undecided) {
+            for other in rows::open_erasures(context.view)?.into_iter().filter(ErasureRow::is_undecided) {
                 let mut is_settled = true;
                 for one in &other.patients {
                     is_settled &= patients.iter().any(|listed| listed.patient == one.patient)
-                        || is_erased(case.view, one.patient)?;
+                        || is_erased(context.view, one.patient)?;
                 }
                 if is_settled {
-                    let stage = Stage::Cancelled(case.at, Interruption::PatientChanged);
+                    let stage = Stage::Cancelled(context.at, Interruption::PatientChanged);
                     ErasureRow { stage, ..other }.save(&mut edit)?;
                 }
             }
-            let row = ErasureRow::new(case.view, Basis::Listed, patients, case.at)?;
-            erase(case, edit, ErasureRow { requested_by: Some(case.actor), ..row })
+            let row = ErasureRow::new(context.view, Basis::Listed, patients, context.at)?;
+            erase(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
         } else {
             // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
             // the patient.
             for one in &patients {
                 let number = rows::undecided_erasure_of(&edit, one.patient)?;
                 if let Some(other) = number.map(|number| rows::erasure(&edit, number)).transpose()?.flatten() {
-                    stopped(other, case, Interruption::Restore).save(&mut edit)?;
+                    stopped(other, context, Interruption::Restore).save(&mut edit)?;
                 }
             }
-            let row = ErasureRow::new(case.view, Basis::Doubted, patients, case.at)?;
+            let row = ErasureRow::new(context.view, Basis::Doubted, patients, context.at)?;
             row.save(&mut edit)?;
-            announce_in(case, &mut edit, Sensitive::ErasureRequested)?;
-            Ok(done(&row, edit))
+            announce_in(context, &mut edit, Sensitive::ErasureRequested)?;
+            Ok(into_effects(&row, edit))
         }
     }
 }
@@ -198,16 +204,17 @@ impl Rule for SignList {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        times(&[self.0.until])
+        check_times(&[self.0.until])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (head, mut edit) = (rows::privacy_head(case.view)?, Edit::new(case.view));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let head = rows::privacy_head(context.view)?;
+        let mut edit = Edit::new(context.view);
         let covers = |one: &ListSignature| (one.listed, one.network_key);
         if head.listed == self.0.listed && head.signature.as_ref().map(covers) != Some(covers(&self.0)) {
             edit.put(rows::privacy_head_key(), &PrivacyHead { signature: Some(self.0.clone()), ..head });
-            announce_in(case, &mut edit, Sensitive::ErasuresListed)?;
+            announce_in(context, &mut edit, Sensitive::ErasuresListed)?;
         }
-        Ok(Done::unlisted(edit.into_changes()))
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }

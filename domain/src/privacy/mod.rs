@@ -29,11 +29,11 @@ pub use declare::{DeclareDestroyed, DeclareStolen};
 pub use erase::{Erase, Release, Sweep};
 pub use holds::{LiftHold, SetHold, first_lifter};
 pub use left_behind::{FORMER_COMPUTER, note_last_update, note_oldest_keys, note_source, replace_computer};
-pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders, is_changed_since};
+pub use list::{ErasureListEntry, LISTED_MAX, LoadList, SignList, holders, is_changed_since};
 pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{cancel_undecided_erasures, carry_over, erase_listed, hide};
 pub use retention::{Retention, SetRetention, expired, retention};
-pub use rows::{Basis, Chosen, ErasureRow, HoldRow, Holder, Interruption, Stage};
+pub use rows::{Basis, ErasureRow, ErasureTarget, HoldRow, Interruption, KeyHolder, Stage};
 pub use tokens::{
     NoteErasureTokens, NoteForeignTokens, erased_tokens, foreign_erasure_keys, is_erased_person, with_erasure_token,
 };

@@ -1,16 +1,16 @@
 //! Asking for an erasure, confirming it, and everything that cancels it.
 
 use super::retention::retention;
-use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
-use crate::bounds::hold;
+use super::rows::{self, Basis, ErasureRow, ErasureTarget, Interruption, Stage};
+use crate::bounds::require;
 use crate::id::{ActorId, PatientId};
 use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce_in};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::people::Party;
 use crate::provisional::rows::PendingRow;
 use crate::row::{Edit, KeyRange, decode, each, prefix};
-use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Role;
 use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
@@ -47,23 +47,23 @@ impl Rule for Request {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=PATIENTS_MAX).contains(&self.patients.len()), Field::Patients)?;
-        hold(matches!(self.basis, Basis::Expired | Basis::Request), Field::Kind)
+        require((1..=PATIENTS_MAX).contains(&self.patients.len()), Field::Patients)?;
+        require(matches!(self.basis, Basis::Expired | Basis::Request), Field::Kind)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        people::check_own_session(case.view, &case.actor)?;
-        if rows::privacy_head(case.view)?.open.len() >= OPEN_MAX {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        people::check_own_session(context.view, &context.actor)?;
+        if rows::privacy_head(context.view)?.open.len() >= OPEN_MAX {
             return Err(Rejection::TooManyErasures.into());
         }
-        let chosen = choose(case, self.basis, &self.patients)?;
-        for Chosen { patient, .. } in &chosen {
-            if rows::undecided_erasure_of(case.view, *patient)?.is_some() {
+        let chosen = choose(context, self.basis, &self.patients)?;
+        for ErasureTarget { patient, .. } in &chosen {
+            if rows::undecided_erasure_of(context.view, *patient)?.is_some() {
                 return Err(Rejection::AlreadyRequested { patient: *patient }.into());
             }
         }
-        let row = ErasureRow::new(case.view, self.basis, chosen, case.at)?;
-        step(case, &ErasureRow { requested_by: Some(case.actor), ..row }, Some(Sensitive::ErasureRequested))
+        let row = ErasureRow::new(context.view, self.basis, chosen, context.at)?;
+        step(context, &ErasureRow { requested_by: Some(context.actor), ..row }, Some(Sensitive::ErasureRequested))
     }
 }
 
@@ -85,21 +85,21 @@ impl Rule for Confirm {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        people::check_own_session(case.view, &case.actor)?;
-        let mut row = undecided(case.view, self.0)?;
-        let has_role = |role| people::is_entitled(case.view, case.actor.id, &[role]);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        people::check_own_session(context.view, &context.actor)?;
+        let mut row = undecided(context.view, self.0)?;
+        let has_role = |role| people::is_entitled(context.view, context.actor.id, &[role]);
         match row.requested_by {
-            _ if row.confirmed.is_some() => Ok(Done::unchanged(row.number)),
+            _ if row.confirmed.is_some() => Ok(Effects::unchanged(row.number)),
             None if has_role(Role::Dpo)? => {
-                (row.requested_by, row.cancelled_by) = (Some(case.actor), None);
-                step(case, &row, Some(Sensitive::ErasureRequested))
+                (row.requested_by, row.cancelled_by) = (Some(context.actor), None);
+                step(context, &row, Some(Sensitive::ErasureRequested))
             }
             Some(officer) if has_role(Role::Manager)? => {
-                people::check_another_person(case, Party::Login(officer.id))?;
-                row.confirmed = Some((case.actor, case.at));
-                row.stage = Stage::Waiting(waits::due_after(case.view, WAIT_DAYS)?);
-                step(case, &row, Some(Sensitive::ErasureWaits))
+                people::check_another_person(context, Party::Login(officer.id))?;
+                row.confirmed = Some((context.actor, context.at));
+                row.stage = Stage::Waiting(waits::due_after(context.view, WAIT_DAYS)?);
+                step(context, &row, Some(Sensitive::ErasureWaits))
             }
             _ => Err(Rejection::NeedsSecondPerson.into()),
         }
@@ -123,61 +123,73 @@ impl Rule for Cancel {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = undecided(case.view, self.0)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = undecided(context.view, self.0)?;
         if row.basis == Basis::Doubted {
-            people::check_own_session(case.view, &case.actor)?;
+            people::check_own_session(context.view, &context.actor)?;
             match row.cancelled_by {
                 None => {
-                    return step(case, &ErasureRow { cancelled_by: Some(case.actor), ..reset_approvals(row) }, None);
+                    return step(
+                        context,
+                        &ErasureRow { cancelled_by: Some(context.actor), ..reset_approvals(row) },
+                        None,
+                    );
                 }
-                Some(first) => people::check_another_person(case, Party::Login(first.id))?,
+                Some(first) => people::check_another_person(context, Party::Login(first.id))?,
             }
         }
-        let stage = Stage::Cancelled(case.at, Interruption::Person);
-        step(case, &ErasureRow { cancelled_by: Some(case.actor), stage, ..row }, Some(Sensitive::ErasureCancelled))
+        let stage = Stage::Cancelled(context.at, Interruption::Person);
+        step(
+            context,
+            &ErasureRow { cancelled_by: Some(context.actor), stage, ..row },
+            Some(Sensitive::ErasureCancelled),
+        )
     }
 }
 
 /// Cancels undecided erasures whose patients another command has changed or put on hold. `apply` calls this after every
 /// successful command.
-pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
+pub(crate) fn interrupt(context: &RuleContext<'_>, right: &Right, effects: &mut Effects) -> Result<(), ViewFault> {
     let cause = match (right.module, right.action) {
-        _ if !done.changed || case.actor.role == Role::Node => return Ok(()),
+        _ if !effects.changed || context.actor.role == Role::Node => return Ok(()),
         (Module::Privacy, Action::Block) => Interruption::Hold,
         (Module::Patients | Module::Agenda | Module::Records | Module::Images | Module::Documents, _)
         | (Module::Consents, Action::Create) => Interruption::PatientChanged,
         _ => return Ok(()),
     };
-    if rows::privacy_head(case.view)?.open.is_empty() {
+    if rows::privacy_head(context.view)?.open.is_empty() {
         return Ok(());
     }
     let mut numbers = BTreeSet::new();
-    for patient in right.patient.into_iter().chain(done.about.iter().filter_map(|about| about.patient)) {
-        numbers.extend(rows::undecided_erasure_of(case.view, patient)?);
+    for patient in right.patient.into_iter().chain(effects.about.iter().filter_map(|about| about.patient)) {
+        numbers.extend(rows::undecided_erasure_of(context.view, patient)?);
     }
     if numbers.is_empty() {
         return Ok(());
     }
-    let mut edit = Edit::new(case.view);
-    edit.write(std::mem::take(&mut done.changes));
-    let overtaken = numbers.into_iter().filter_map(|number| rows::erasure(case.view, number).transpose());
-    stop_all(case, &mut edit, overtaken.collect::<Result<_, _>>()?, cause)?;
-    done.changes = edit.into_changes();
+    let mut edit = Edit::new(context.view);
+    edit.write(std::mem::take(&mut effects.changes));
+    let overtaken = numbers.into_iter().filter_map(|number| rows::erasure(context.view, number).transpose());
+    stop_all(context, &mut edit, overtaken.collect::<Result<_, _>>()?, cause)?;
+    effects.changes = edit.into_changes();
     Ok(())
 }
 
-pub(crate) fn end_erasures_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_erasures_by(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     let mut theirs = rows::open_erasures(edit)?;
     theirs.retain(|row| {
         let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
         row.is_undecided() && people.any(|person| person.id == author)
     });
-    stop_all(case, edit, theirs, Interruption::AccessChanged)
+    stop_all(context, edit, theirs, Interruption::AccessChanged)
 }
 
 /// Discards `author`'s agreement to cancel a doubted erasure, if it still awaits the second person.
-pub(crate) fn end_cancellations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_cancellations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::open_erasures(edit)? {
         if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
             ErasureRow { cancelled_by: None, ..row }.save(edit)?;
@@ -186,19 +198,24 @@ pub(crate) fn end_cancellations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: Ac
     Ok(())
 }
 
-fn stop_all(case: &Case<'_>, edit: &mut Edit<'_>, all: Vec<ErasureRow>, cause: Interruption) -> Result<(), ViewFault> {
+fn stop_all(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    all: Vec<ErasureRow>,
+    cause: Interruption,
+) -> Result<(), ViewFault> {
     if all.is_empty() {
         return Ok(());
     }
-    all.into_iter().try_for_each(|row| stopped(row, case, cause).save(edit))?;
-    announce_in(case, edit, Sensitive::ErasureCancelled)
+    all.into_iter().try_for_each(|row| stopped(row, context, cause).save(edit))?;
+    announce_in(context, edit, Sensitive::ErasureCancelled)
 }
 
 /// Returns the erasure as cancelled. A doubted erasure instead keeps hiding its patients, and two people must decide again.
-pub(super) fn stopped(row: ErasureRow, case: &Case<'_>, cause: Interruption) -> ErasureRow {
+pub(super) fn stopped(row: ErasureRow, context: &RuleContext<'_>, cause: Interruption) -> ErasureRow {
     match row.basis {
         Basis::Doubted => reset_approvals(row),
-        _ => ErasureRow { stage: Stage::Cancelled(case.at, cause), ..row },
+        _ => ErasureRow { stage: Stage::Cancelled(context.at, cause), ..row },
     }
 }
 
@@ -207,29 +224,37 @@ pub(super) fn reset_approvals(row: ErasureRow) -> ErasureRow {
 }
 
 /// Returns every registration of these people, if the rules allow their erasure now.
-pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Result<Vec<Chosen>, Stop> {
-    let (pending, mut chosen) = (with_pending_items(case.view)?, Vec::<Chosen>::new());
+pub(super) fn choose(
+    context: &RuleContext<'_>,
+    basis: Basis,
+    people: &[PatientId],
+) -> Result<Vec<ErasureTarget>, RuleError> {
+    let pending = with_pending_items(context.view)?;
+    let mut chosen = Vec::<ErasureTarget>::new();
     for &person in people {
         if chosen.iter().any(|one| one.patient == person) {
             continue;
         }
-        let Some(term) = retention(case.view, person)? else {
-            let is_erased = patients::rows::is_erased(case.view, person)?;
-            return Err(
-                if is_erased { Rejection::PatientErased } else { Rejection::Unknown { what: What::Patient } }.into()
-            );
+        let Some(term) = retention(context.view, person)? else {
+            let is_erased = patients::rows::is_erased(context.view, person)?;
+            return Err(if is_erased {
+                Rejection::PatientErased
+            } else {
+                Rejection::Unknown { what: ObjectKind::Patient }
+            }
+            .into());
         };
         for &patient in &term.registrations {
-            if rows::hold(case.view, patient)?.is_some() {
+            if rows::hold(context.view, patient)?.is_some() {
                 return Err(Rejection::OnHold { patient: person }.into());
             }
             if pending.contains(&patient) {
                 return Err(Rejection::HasPendingItem { patient: person }.into());
             }
-            chosen.push(Chosen { patient, has_chart: term.has_chart, last_entry: term.last_entry });
+            chosen.push(ErasureTarget { patient, has_chart: term.has_chart, last_entry: term.last_entry });
         }
-        let is_bound = basis == Basis::Expired || basis == Basis::Request && term.has_chart;
-        let now = time_of_day(case.view, case.at)?;
+        let is_bound = basis == Basis::Expired || (basis == Basis::Request && term.has_chart);
+        let now = time_of_day(context.view, context.at)?;
         if is_bound && now < term.until {
             return Err(Rejection::StillKept { patient: person, until: term.until }.into());
         }
@@ -251,26 +276,26 @@ fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault>
     Ok(patients)
 }
 
-fn undecided(view: &dyn View, number: u32) -> Result<ErasureRow, Stop> {
-    let row = rows::erasure(view, number)?.ok_or(Rejection::Unknown { what: What::Erasure })?;
+fn undecided(view: &dyn View, number: u32) -> Result<ErasureRow, RuleError> {
+    let row = rows::erasure(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Erasure })?;
     if row.is_undecided() { Ok(row) } else { Err(Rejection::NotThisStep.into()) }
 }
 
 /// Saves a new state of an erasure.
-pub(super) fn step(case: &Case<'_>, row: &ErasureRow, news: Option<Sensitive>) -> Ruling {
-    let mut edit = Edit::new(case.view);
+pub(super) fn step(context: &RuleContext<'_>, row: &ErasureRow, news: Option<Sensitive>) -> RuleResult {
+    let mut edit = Edit::new(context.view);
     row.save(&mut edit)?;
-    news.map_or(Ok(()), |news| announce_in(case, &mut edit, news))?;
-    Ok(done(row, edit))
+    news.map_or(Ok(()), |news| announce_in(context, &mut edit, news))?;
+    Ok(into_effects(row, edit))
 }
 
 /// Builds the result. Each patient's audit trail gets an entry, whose version is the erasure's number.
-pub(super) fn done(row: &ErasureRow, edit: Edit<'_>) -> Done {
-    let about = |Chosen { patient, .. }: &Chosen| About {
+pub(super) fn into_effects(row: &ErasureRow, edit: Edit<'_>) -> Effects {
+    let about = |ErasureTarget { patient, .. }: &ErasureTarget| AffectedObject {
         object: Object::Patient(*patient),
         patient: Some(*patient),
         unit: None,
         version: None,
     };
-    Done { about: row.patients.iter().map(about).collect(), ..Done::changed(row.number, edit.into_changes()) }
+    Effects { about: row.patients.iter().map(about).collect(), ..Effects::changed(row.number, edit.into_changes()) }
 }

@@ -22,7 +22,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// # Errors
 /// The rows cannot be read.
 pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<(Changes, u64), ViewFault> {
-    let (mut edit, mut erased) = (Edit::new(view), 0);
+    let mut edit = Edit::new(view);
+    let mut erased = 0;
     for line in holders(view, list)? {
         level::raise_restored(&mut edit, LEVEL_5, line.at)?;
         list_key(&mut edit, line.key, line.at)?;
@@ -44,7 +45,8 @@ pub fn hide(
     list: &BTreeMap<KeyId, ClusterTime>,
     at: ClusterTime,
 ) -> Result<(Changes, u64), ViewFault> {
-    let (mut edit, hidden) = (Edit::new(view), visible(view, &holders(view, list)?)?);
+    let mut edit = Edit::new(view);
+    let hidden = visible(view, &holders(view, list)?)?;
     for patients in hidden.chunks(super::PATIENTS_MAX) {
         level::raise_restored(&mut edit, LEVEL_5, at)?;
         ErasureRow::new(&edit, Basis::Doubted, patients.to_vec(), at)?.save(&mut edit)?;

@@ -5,7 +5,7 @@
 
 use super::rows::{self, CHART_YEARS_MIN, PrivacyHead};
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaFilter, AgendaOwner, Occupancy};
-use crate::bounds::hold;
+use crate::bounds::require;
 use crate::id::{AppointmentId, PatientId};
 use crate::images::rows::{self as images, ImageCursor, ImageRow};
 use crate::level::LEVEL_5;
@@ -13,7 +13,7 @@ use crate::outcome::{Field, Rejection};
 use crate::patients::rows as patients;
 use crate::records::rows::{self as records, RecordCursor};
 use crate::row::PAGE_ROWS_MAX;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::AppointmentState;
 use crate::time::{ClusterTime, Interval};
 use crate::time_of_day::time_of_day;
@@ -49,7 +49,8 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     if patients::patient(view, patient)?.is_none_or(|row| row.erased_at.is_some()) {
         return Ok(None);
     }
-    let (registrations, mut latest) = (patients::same_person(view, patient)?, Latest::default());
+    let registrations = patients::same_person(view, patient)?;
+    let mut latest = Latest::default();
     for id in &registrations {
         let Some(row) = patients::patient(view, *id)? else { continue };
         latest.registration = latest.registration.max(Some(row.registered_at));
@@ -77,7 +78,9 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
 /// The rows cannot be read.
 pub fn expired(view: &dyn View, page: &[PatientId], now: ClusterTime) -> Result<Vec<Retention>, ViewFault> {
     let Some(range) = page.first().zip(page.last()).map(|(first, last)| *first..=*last) else { return Ok(Vec::new()) };
-    let (now, mut recent, mut found) = (time_of_day(view, now)?, BTreeSet::new(), Vec::new());
+    let now = time_of_day(view, now)?;
+    let mut recent = BTreeSet::new();
+    let mut found = Vec::new();
     records::each_record_of(view, &range, &mut |patient, place| {
         recent.extend((years_after(place.authored_at, CHART_YEARS_MIN) > now).then_some(patient));
     })?;
@@ -194,12 +197,12 @@ impl Rule for SetRetention {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((CHART_YEARS_MIN..=CHART_YEARS_MAX).contains(&self.0), Field::Years)
+        require((CHART_YEARS_MIN..=CHART_YEARS_MAX).contains(&self.0), Field::Years)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let head = PrivacyHead { chart_years: Some(self.0), ..rows::privacy_head(case.view)? };
-        Ok(Done::row(rows::privacy_head_key(), &head))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let head = PrivacyHead { chart_years: Some(self.0), ..rows::privacy_head(context.view)? };
+        Ok(Effects::row(rows::privacy_head_key(), &head))
     }
 }
 

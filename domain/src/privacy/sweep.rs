@@ -48,7 +48,8 @@ pub(super) fn sweep(
 ) -> Result<usize, ViewFault> {
     let held = imports::erase_held(edit, patient, limit, sources)?;
     let held = held + crate::identifiers::erase(edit, patient, limit - held)?;
-    let (limit, mut gone) = (limit - held, Vec::new());
+    let limit = limit - held;
+    let mut gone = Vec::new();
     for (id, row) in agenda::agenda(edit, AgendaOwner::Patient(patient), EVER, AgendaFilter::All, None, limit)? {
         edit.write(agenda::erase(edit, id, &row)?);
         gone.push(Subject::Booking(id));

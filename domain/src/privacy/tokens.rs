@@ -11,14 +11,14 @@
 //! A restore to an earlier time takes the tokens from the backup's newest rows. A restore from a disk that is older than the
 //! erasure computes them before it drops the keys that the erasure list names.
 
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::id::{ImportId, PatientId};
 use crate::imports::{self, Subject};
 use crate::level::{self, LEVEL_7, LEVEL_8};
 use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, all, each, key, last_id, mark, prefix, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -73,12 +73,12 @@ impl Rule for NoteErasureTokens {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.tokens.len() <= Self::TOKENS_MAX, Field::Tokens)
+        require(self.tokens.len() <= Self::TOKENS_MAX, Field::Tokens)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        patients::check_active(case.view, self.patient)?;
-        Ok(Done::unlisted(self.rows()))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        patients::check_active(context.view, self.patient)?;
+        Ok(Effects::unaudited(self.rows()))
     }
 }
 
@@ -106,21 +106,22 @@ impl Rule for NoteForeignTokens {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.keys.len() <= FOREIGN_KEYS_MAX && self.tokens.len() <= PAGE_ROWS_MAX, Field::Tokens)?;
-        contents(&Vec::from_iter(self.keys.iter().map(|(_, key)| key)))
+        require(self.keys.len() <= FOREIGN_KEYS_MAX && self.tokens.len() <= PAGE_ROWS_MAX, Field::Tokens)?;
+        check_contents(&Vec::from_iter(self.keys.iter().map(|(_, key)| key)))
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        imports::own_import(case, self.import)?;
-        let (mut changes, mut count) = (Changes::new(), foreign_erasure_keys(case.view)?.len());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        imports::own_import(context, self.import)?;
+        let mut changes = Changes::new();
+        let mut count = foreign_erasure_keys(context.view)?.len();
         for (Tag(digest), sealed) in &self.keys {
             let row = key(prefix::ERASURE_KEY, &[digest]);
-            count += usize::from(case.view.get(&row)?.is_none());
+            count += usize::from(context.view.get(&row)?.is_none());
             put(&mut changes, row, sealed);
         }
-        hold(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
+        require(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
         self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, FOREIGN_PATIENT)));
-        Ok(Done::unlisted(changes))
+        Ok(Effects::unaudited(changes))
     }
 }
 
@@ -153,7 +154,8 @@ pub fn is_erased_person(view: &dyn View, tokens: &[Tag], label: Option<PatientId
 /// # Errors
 /// The rows cannot be read.
 pub fn erased_tokens(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
-    let (range, mut found) = (KeyRange::with_start(key(prefix::ERASURE_TOKEN, &[])), Vec::new());
+    let range = KeyRange::with_start(key(prefix::ERASURE_TOKEN, &[]));
+    let mut found = Vec::new();
     each(view, range.after_all_with(&key(prefix::ERASURE_TOKEN, &[&RELEASED.0])), &mut |key, _| {
         if is_erased(view, PatientId::from_bytes(last_id(key)?))? {
             found.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));

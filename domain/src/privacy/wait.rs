@@ -1,14 +1,14 @@
 //! The waits before a confirmed erasure: seven days, and the delivery of every unit's provisional work.
 
-use super::rows::{self, Drained, Stage};
-use crate::bounds::hold;
+use super::rows::{self, OutboxDrained, Stage};
+use crate::bounds::require;
 use crate::id::NodeId;
 use crate::level::LEVEL_5;
 use crate::members::layout;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
 use crate::row::Edit;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
@@ -40,23 +40,24 @@ impl Rule for CountMinutes {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold((1..=waits::DAY_MINUTES).contains(&self.minutes), Field::Content)
+        require((1..=waits::DAY_MINUTES).contains(&self.minutes), Field::Content)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if waits::minute(case.view)? != self.seen {
-            return Ok(Done::unlisted(Changes::new()));
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if waits::minute(context.view)? != self.seen {
+            return Ok(Effects::unaudited(Changes::new()));
         }
-        let (mut edit, now) = (Edit::new(case.view), self.seen.saturating_add(self.minutes));
+        let mut edit = Edit::new(context.view);
+        let now = self.seen.saturating_add(self.minutes);
         edit.put(waits::clock_key(), &now);
-        people::finish_waits(case, &mut edit, now)?;
-        let mut news: Vec<_> = wait_deadlines(case.view)?
+        people::finish_waits(context, &mut edit, now)?;
+        let mut news: Vec<_> = wait_deadlines(context.view)?
             .into_iter()
             .filter(|(due, _)| waits::begins_a_day(*due, self.seen, now))
             .collect();
         news.dedup_by_key(|(_, kind)| *kind);
-        news.into_iter().try_for_each(|(_, kind)| announce_in(case, &mut edit, kind))?;
-        Ok(Done::unlisted(edit.into_changes()))
+        news.into_iter().try_for_each(|(_, kind)| announce_in(context, &mut edit, kind))?;
+        Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
@@ -97,10 +98,10 @@ impl Rule for NoteDrained {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        hold(self.0 <= waits::minute(case.view)?, Field::Content)?;
-        let drained = Drained { minute: self.0, at: case.at };
-        Ok(Done::unlisted(Done::row(rows::drained_key(case.via), &drained).changes))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(self.0 <= waits::minute(context.view)?, Field::Content)?;
+        let drained = OutboxDrained { minute: self.0, at: context.at };
+        Ok(Effects::unaudited(Effects::row(rows::drained_key(context.via), &drained).changes))
     }
 }
 
@@ -110,8 +111,9 @@ impl Rule for NoteDrained {
 /// # Errors
 /// The rows cannot be read.
 pub fn undrained_units(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
-    let counts =
-        |word: Drained| word.minute >= due && now.millis().saturating_sub(word.at.millis()) <= DRAINED_REPORT_TTL_MS;
+    let counts = |word: OutboxDrained| {
+        word.minute >= due && now.millis().saturating_sub(word.at.millis()) <= DRAINED_REPORT_TTL_MS
+    };
     let mut units = Vec::new();
     for unit in layout::units(view)? {
         units.extend((!rows::drained(view, unit)?.is_some_and(counts)).then_some(unit));

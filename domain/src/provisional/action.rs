@@ -48,7 +48,7 @@ impl Action {
     }
 
     /// Returns how delivery treats such a request if its author has lost their access.
-    pub(crate) const fn manner(self) -> LostAccessPolicy {
+    pub(crate) const fn lost_access_policy(self) -> LostAccessPolicy {
         match self {
             Self::RegisterPatient | Self::Book | Self::AddRecord | Self::AddFile => LostAccessPolicy::Adds,
             Self::GrantConsent | Self::RevokeConsent | Self::Emergency => LostAccessPolicy::Adds,

@@ -1,13 +1,13 @@
 //! Delivers one provisional request. The wrapped command's own rule decides, as if the command had just been sent.
 
-use super::rows::{self, Fate, PendingRow, ResultRow, Topic};
-use crate::bounds::{NO_TOKEN, hold, ids};
+use super::rows::{self, DeliveryState, PendingRow, ResultRow, Topic};
+use crate::bounds::{NO_TOKEN, check_ids, require};
 use crate::id::{PatientId, RequestId, UnitId};
 use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::patients::{RegisterPatient, TOKENS_MAX};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::{Actor, Tag};
 use crate::time::ClusterTime;
 use crate::trail::Object;
@@ -40,18 +40,18 @@ pub struct Origin {
 
 impl Origin {
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.request.is_nil()])?;
-        hold(self.certificate.len() <= SERIAL_BYTES_MAX, Field::Id)
+        check_ids(&[self.request.is_nil()])?;
+        require(self.certificate.len() <= SERIAL_BYTES_MAX, Field::Id)
     }
 
-    pub(super) fn put_result(&self, changes: &mut Changes, at: ClusterTime, fate: Fate) {
+    pub(super) fn put_result(&self, changes: &mut Changes, at: ClusterTime, fate: DeliveryState) {
         let row = ResultRow { tag: self.tag, made_at: self.made_at.min(at), decided_at: at, fate };
         put(changes, rows::result_key(self.request), &row);
     }
 
     /// Builds a pending item for this request alone.
-    pub(super) fn item(&self, case: &Case<'_>, topic: Topic, object: Object) -> PendingRow {
-        let made_at = self.made_at.min(case.at);
+    pub(super) fn item(&self, context: &RuleContext<'_>, topic: Topic, object: Object) -> PendingRow {
+        let made_at = self.made_at.min(context.at);
         PendingRow {
             id: self.request,
             unit: self.unit,
@@ -59,9 +59,9 @@ impl Origin {
             code: 0,
             made_at,
             last_made_at: made_at,
-            opened_at: case.at,
-            node: case.via,
-            author: case.actor,
+            opened_at: context.at,
+            node: context.via,
+            author: context.actor,
             patient: None,
             object,
             other_patient: None,
@@ -85,7 +85,7 @@ pub(crate) struct Deliver<'a> {
     pub(crate) origin: &'a Origin,
     pub(crate) rule: &'a dyn Rule,
     /// `None` for a command that is never provisional.
-    pub(crate) manner: Option<LostAccessPolicy>,
+    pub(crate) lost_access_policy: Option<LostAccessPolicy>,
     /// The same command as `rule`, if it registers a patient.
     pub(crate) registration: Option<RegisterPatient<'a>>,
 }
@@ -102,58 +102,63 @@ impl Rule for Deliver<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.manner.is_some(), Field::Kind)?;
+        require(self.lost_access_policy.is_some(), Field::Kind)?;
         self.origin.check_limits()?;
         self.rule.check_limits()
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        if rows::request_result(case.view, self.origin.request)?.is_some() {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if rows::request_result(context.view, self.origin.request)?.is_some() {
             return Err(Rejection::Delivered.into());
         }
-        let has_left = self.manner != Some(LostAccessPolicy::Records)
-            && has_lost_access(case.view, &case.actor, &self.origin.certificate)?;
-        if has_left && self.manner == Some(LostAccessPolicy::Changes) {
+        let has_left = self.lost_access_policy != Some(LostAccessPolicy::Records)
+            && has_lost_access(context.view, &context.actor, &self.origin.certificate)?;
+        if has_left && self.lost_access_policy == Some(LostAccessPolicy::Changes) {
             return Err(Rejection::NeedsApproval.into());
         }
-        let mut done = match (self.rule.decide(case), &self.registration) {
-            (Err(Stop::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
-                self.register_despite_duplicate(case, new, patient)?
+        let mut effects = match (self.rule.decide(context), &self.registration) {
+            (Err(RuleError::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
+                self.register_despite_duplicate(context, new, patient)?
             }
             (ruling, _) => ruling?,
         };
-        let fate = match &done.refusal {
-            Some(rejection) => Fate::Refused { code: rejection.code() },
-            None if done.changed => Fate::Confirmed { version: done.version },
+        let fate = match &effects.refusal {
+            Some(rejection) => DeliveryState::Refused { code: rejection.code() },
+            None if effects.changed => DeliveryState::Confirmed { version: effects.version },
             // The rules cannot compare encrypted contents. The node compares them, and then records the result.
-            None => return Ok(done),
+            None => return Ok(effects),
         };
-        self.origin.put_result(&mut done.changes, case.at, fate);
+        self.origin.put_result(&mut effects.changes, context.at, fate);
         if has_left {
-            self.count_for_review(case, &mut done.changes)?;
+            self.count_for_review(context, &mut effects.changes)?;
         }
-        Ok(done)
+        Ok(effects)
     }
 }
 
 impl Deliver<'_> {
     /// Registers a patient whose CPF another patient has, and opens a pending item. A rejection would strand the patient's notes.
     /// The CPF's token moves to the second place, where it is searchable but need not be unique.
-    fn register_despite_duplicate(&self, case: &Case<'_>, new: &RegisterPatient<'_>, other: PatientId) -> Ruling {
+    fn register_despite_duplicate(
+        &self,
+        context: &RuleContext<'_>,
+        new: &RegisterPatient<'_>,
+        other: PatientId,
+    ) -> RuleResult {
         let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(new.tokens).copied().take(TOKENS_MAX).collect();
-        let mut done: Done = RegisterPatient { tokens: &tokens, ..*new }.decide(case)?;
-        let item = self.origin.item(case, Topic::SameCpf, Object::Patient(*new.patient));
+        let mut effects: Effects = RegisterPatient { tokens: &tokens, ..*new }.decide(context)?;
+        let item = self.origin.item(context, Topic::SameCpf, Object::Patient(*new.patient));
         let item = PendingRow { patient: Some(*new.patient), other_patient: Some(other), ..item };
-        rows::put_pending(&mut done.changes, &item);
-        Ok(done)
+        rows::put_pending(&mut effects.changes, &item);
+        Ok(effects)
     }
 
     /// Counts this request in a review item. All additions by one author in one unit share one item.
-    fn count_for_review(&self, case: &Case<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
-        let of = digest::of_bytes(&[b"review", &case.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
+    fn count_for_review(&self, context: &RuleContext<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
+        let of = digest::of_bytes(&[b"review", &context.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(of.first_chunk().copied().unwrap_or_default());
-        let new = self.origin.item(case, Topic::Review, Object::Person(case.actor.id));
-        let item = match rows::pending_item(case.view, id)? {
+        let new = self.origin.item(context, Topic::Review, Object::Person(context.actor.id));
+        let item = match rows::pending_item(context.view, id)? {
             Some(open) => PendingRow { count: open.count.saturating_add(1), last_made_at: new.made_at, ..open },
             None => PendingRow { id, code: Rejection::NeedsApproval.code(), ..new },
         };

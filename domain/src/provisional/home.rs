@@ -6,9 +6,9 @@ use super::rows;
 use crate::directory;
 use crate::id::UnitId;
 use crate::level::LEVEL_5;
-use crate::outcome::{Rejection, What};
+use crate::outcome::{ObjectKind, Rejection};
 use crate::row::{delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -30,15 +30,16 @@ impl Rule for ServeUnit {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (key, mut changes) = (rows::served_unit_key(case.via), Changes::new());
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let key = rows::served_unit_key(context.via);
+        let mut changes = Changes::new();
         match self.0 {
             None => delete(&mut changes, key),
             Some(unit) => {
-                directory::rows::unit(case.view, unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+                directory::rows::unit(context.view, unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
                 put(&mut changes, key, &unit);
             }
         }
-        Ok(Done::changed(0, changes))
+        Ok(Effects::changed(0, changes))
     }
 }

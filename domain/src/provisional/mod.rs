@@ -22,7 +22,7 @@ pub(crate) use rights::scope;
 pub use action::Action;
 pub use deliver::{LostAccessPolicy, Origin, has_lost_access};
 pub use home::ServeUnit;
-pub use note::{Held, NoteDelivery, STEPS_MAX, Verdict};
+pub use note::{HeldRequest, NoteDelivery, STEPS_MAX, Verdict};
 pub use resolve::Resolve;
 pub use rows::Topic;
 

@@ -5,14 +5,14 @@
 //! a result. A pending item keeps the request under its patient's key, or under the unit's if the patient is unknown.
 
 use super::deliver::Origin;
-use super::rows::{self, Fate, PendingRow, StepRow, Topic};
-use crate::bounds::contents;
+use super::rows::{self, DeliveryState, PendingRow, StepRow, Topic};
+use crate::bounds::check_contents;
 use crate::id::{PatientId, RequestId};
 use crate::keys::rows::KeyOwner;
 use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::put;
-use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::{Actor, Sealed};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -45,7 +45,7 @@ pub enum Verdict {
     Refused(#[n(0)] u32),
     /// The request waits for a person's decision.
     #[n(2)]
-    Held(#[n(0)] Box<Held>),
+    Held(#[n(0)] Box<HeldRequest>),
     /// Work from the origin's time until this time may be lost.
     #[n(3)]
     Lost(#[n(0)] ClusterTime, #[n(1)] Object),
@@ -53,7 +53,7 @@ pub enum Verdict {
 
 /// A request that could not be applied.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Held {
+pub struct HeldRequest {
     #[n(0)]
     pub topic: Topic,
     /// The error code of the rejection.
@@ -90,50 +90,60 @@ impl Rule for NoteDelivery {
     fn check_limits(&self) -> Result<(), Rejection> {
         self.origin.check_limits()?;
         match &self.verdict {
-            Verdict::Held(held) => contents(&[&held.content]),
+            Verdict::Held(held) => check_contents(&[&held.content]),
             Verdict::Confirmed(_) | Verdict::Refused(_) | Verdict::Lost(..) => Ok(()),
         }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let earlier = rows::request_result(case.view, self.origin.request)?;
-        if earlier.is_some_and(|row| !(self.is_after_approval && row.fate == Fate::Resolved)) {
-            return Ok(Done::unlisted(changes));
+        let earlier = rows::request_result(context.view, self.origin.request)?;
+        if earlier.is_some_and(|row| !(self.is_after_approval && row.fate == DeliveryState::Resolved)) {
+            return Ok(Effects::unaudited(changes));
         }
         let (item, code) = match &self.verdict {
-            Verdict::Confirmed(version) => return Ok(self.unlisted(case, Fate::Confirmed { version: *version })),
-            Verdict::Refused(code) => return Ok(self.unlisted(case, Fate::Refused { code: *code })),
-            Verdict::Lost(until, object) => {
-                (PendingRow { last_made_at: (*until).min(case.at), ..self.origin.item(case, Topic::Lost, *object) }, 0)
+            Verdict::Confirmed(version) => {
+                return Ok(self.unlisted(context, DeliveryState::Confirmed { version: *version }));
             }
+            Verdict::Refused(code) => return Ok(self.unlisted(context, DeliveryState::Refused { code: *code })),
+            Verdict::Lost(until, object) => (
+                PendingRow {
+                    last_made_at: (*until).min(context.at),
+                    ..self.origin.item(context, Topic::Lost, *object)
+                },
+                0,
+            ),
             Verdict::Held(held) => {
-                let item = self.item_for(case, held)?;
+                let item = self.item_for(context, held)?;
                 let step = StepRow { request: self.origin.request, owner: held.owner, content: held.content.clone() };
                 put(&mut changes, rows::step_key(item.id, item.count), &step);
                 (item, held.code)
             }
         };
         rows::put_pending(&mut changes, &item);
-        self.origin.put_result(&mut changes, case.at, Fate::Held { pending: item.id, code });
-        let about =
-            About { object: Object::Pending(item.id), patient: item.patient, unit: Some(item.unit), version: None };
-        Ok(Done { about: vec![about], ..Done::changed(item.count, changes) })
+        self.origin.put_result(&mut changes, context.at, DeliveryState::Held { pending: item.id, code });
+        let about = AffectedObject {
+            object: Object::Pending(item.id),
+            patient: item.patient,
+            unit: Some(item.unit),
+            version: None,
+        };
+        Ok(Effects { about: vec![about], ..Effects::changed(item.count, changes) })
     }
 }
 
 impl NoteDelivery {
-    fn unlisted(&self, case: &Case<'_>, fate: Fate) -> Done {
+    fn unlisted(&self, context: &RuleContext<'_>, fate: DeliveryState) -> Effects {
         let mut changes = Changes::new();
-        self.origin.put_result(&mut changes, case.at, fate);
-        Done::unlisted(changes)
+        self.origin.put_result(&mut changes, context.at, fate);
+        Effects::unaudited(changes)
     }
 
     /// Returns the pending item that includes this request: the one that it joins, or a new one.
-    fn item_for(&self, case: &Case<'_>, held: &Held) -> Result<PendingRow, ViewFault> {
-        let Held { topic, code, author, patient, object, .. } = *held;
-        let new = PendingRow { code, author, patient, ..self.origin.item(case, topic, object) };
-        let open = held.joins.map(|id| rows::pending_item(case.view, id)).transpose()?.flatten();
+    fn item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> Result<PendingRow, ViewFault> {
+        let HeldRequest { topic, code, author, patient, object, .. } = *held;
+        let new = PendingRow { code, author, patient, ..self.origin.item(context, topic, object) };
+        let open = held.joins.map(|id| rows::pending_item(context.view, id)).transpose()?.flatten();
         Ok(match open.filter(|open| (open.topic, open.object) == (topic, object) && open.count < STEPS_MAX) {
             // One request that needs approval is enough for the whole item to need it.
             Some(open) => PendingRow {

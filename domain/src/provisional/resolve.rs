@@ -1,12 +1,12 @@
 //! A person closes a pending item. Any requests that they chose to apply were already sent, as ordinary requests in their own
 //! name.
 
-use super::rows::{self, Fate, ResultRow};
+use super::rows::{self, DeliveryState, ResultRow};
 use crate::id::RequestId;
 use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::{delete, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -43,10 +43,10 @@ impl Rule for Resolve {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let item = rows::pending_item(case.view, self.id)?.filter(|item| item.count == self.seen_count);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let item = rows::pending_item(context.view, self.id)?.filter(|item| item.count == self.seen_count);
         let item = item.ok_or(Rejection::PendingChanged)?;
-        let role = case.actor.role;
+        let role = context.actor.role;
         if !(if self.discard { item.may_discard(role) } else { item.may_apply(role) }) {
             return Err(Rejection::Denied.into());
         }
@@ -54,16 +54,18 @@ impl Rule for Resolve {
         delete(&mut changes, rows::pending_key(item.id));
         delete(&mut changes, rows::pending_by_unit_key(item.unit, item.id));
         let mut requests = vec![item.id];
-        for (number, step) in (1..).zip(rows::pending_steps(case.view, item.id)?) {
+        for (number, step) in (1..).zip(rows::pending_steps(context.view, item.id)?) {
             delete(&mut changes, rows::step_key(item.id, number));
             requests.push(step.request);
         }
-        let fate = if self.discard { Fate::Discarded } else { Fate::Resolved };
+        let fate = if self.discard { DeliveryState::Discarded } else { DeliveryState::Resolved };
         for request in requests {
-            if let Some(row @ ResultRow { fate: Fate::Held { .. }, .. }) = rows::request_result(case.view, request)? {
-                put(&mut changes, rows::result_key(request), &ResultRow { fate, decided_at: case.at, ..row });
+            if let Some(row @ ResultRow { fate: DeliveryState::Held { .. }, .. }) =
+                rows::request_result(context.view, request)?
+            {
+                put(&mut changes, rows::result_key(request), &ResultRow { fate, decided_at: context.at, ..row });
             }
         }
-        Ok(Done::changed(item.count, changes))
+        Ok(Effects::changed(item.count, changes))
     }
 }

@@ -30,12 +30,12 @@ pub struct ResultRow {
     #[n(2)]
     pub decided_at: ClusterTime,
     #[n(3)]
-    pub fate: Fate,
+    pub fate: DeliveryState,
 }
 
 /// The state of a delivered request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum Fate {
+pub enum DeliveryState {
     /// The request took effect, or the state was already as it asked.
     #[n(0)]
     Confirmed {

@@ -1,13 +1,13 @@
 //! Adding, correcting and withdrawing a document.
 
 use super::rows::{self, RecordRow, RecordVersionRow};
-use crate::bounds::{contents, hold, ids, is_kind, times};
+use crate::bounds::{check_contents, check_ids, check_times, is_kind, require};
 use crate::id::{PatientId, RecordId, UnitId};
 use crate::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, ObjectKind, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -36,40 +36,42 @@ impl Rule for AddRecord<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.record.is_nil()])?;
-        hold(is_kind(self.kind), Field::Kind)?;
-        times(&[*self.authored_at])?;
-        contents(&[self.content])
+        check_ids(&[self.record.is_nil()])?;
+        require(is_kind(self.kind), Field::Kind)?;
+        check_times(&[*self.authored_at])?;
+        check_contents(&[self.content])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = *self.record;
-        let (patient, unit, authored_at) = (*self.patient, *self.unit, *self.authored_at);
-        if let Some(row) = rows::record(case.view, id)? {
+        let patient = *self.patient;
+        let unit = *self.unit;
+        let authored_at = *self.authored_at;
+        if let Some(row) = rows::record(context.view, id)? {
             let same =
                 row.patient == patient && row.unit == unit && row.kind == self.kind && row.authored_at == authored_at;
-            let exists = Rejection::Exists { what: What::Record };
-            return if same { Ok(Done::unchanged(row.version)) } else { Err(exists.into()) };
+            let exists = Rejection::Exists { what: ObjectKind::Record };
+            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        if directory::rows::unit(case.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
+        if directory::rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        patients::check_active(case.view, patient)?;
+        patients::check_active(context.view, patient)?;
         let row = RecordRow { patient, unit, kind: self.kind.to_owned(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
-            at: case.at,
-            by: case.actor.id,
+            at: context.at,
+            by: context.actor.id,
             reason: None,
             content: self.content.clone(),
             withdrawn_in: None,
-            made_at: case.made_at,
+            made_at: context.made_at,
             former_date: None,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_key(id), &row);
         put(&mut changes, rows::record_version_key(id, 1), &version);
         mark(&mut changes, rows::record_by_patient_key(patient, authored_at, id));
-        Ok(Done::changed(1, changes))
+        Ok(Effects::changed(1, changes))
     }
 }
 
@@ -97,37 +99,38 @@ impl Rule for AmendRecord<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        times(self.authored_at.as_slice())?;
-        contents(&[self.reason, self.content])?;
+        check_times(self.authored_at.as_slice())?;
+        check_contents(&[self.reason, self.content])?;
         if self.reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = self.seen_row(case.view)?;
-        Ok(self.next_version(case, row))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = self.seen_row(context.view)?;
+        Ok(self.next_version(context, row))
     }
 }
 
 impl AmendRecord<'_> {
     /// Returns the record, if nobody has changed it since the author saw it.
-    fn seen_row(&self, view: &dyn View) -> Result<RecordRow, Stop> {
-        let row = rows::record(view, *self.record)?.ok_or(Rejection::Unknown { what: What::Record })?;
+    fn seen_row(&self, view: &dyn View) -> Result<RecordRow, RuleError> {
+        let row = rows::record(view, *self.record)?.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
         if row.version != *self.seen_version && !planted(Bug::StaleRecord) {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
         Ok(row)
     }
 
-    fn next_version(&self, case: &Case<'_>, row: RecordRow) -> Done {
-        let (id, next) = (*self.record, row.version.saturating_add(1));
+    fn next_version(&self, context: &RuleContext<'_>, row: RecordRow) -> Effects {
+        let id = *self.record;
+        let next = row.version.saturating_add(1);
         let authored_at = self.authored_at.unwrap_or(row.authored_at);
         let version = RecordVersionRow {
-            at: case.at,
-            by: case.actor.id,
+            at: context.at,
+            by: context.actor.id,
             reason: Some(self.reason.clone()),
             content: self.content.clone(),
             withdrawn_in: row.withdrawn_in,
-            made_at: case.made_at,
+            made_at: context.made_at,
             former_date: Some(row.authored_at).filter(|former| *former != authored_at),
         };
         let mut changes = Changes::new();
@@ -137,7 +140,7 @@ impl AmendRecord<'_> {
         }
         put(&mut changes, rows::record_version_key(id, next), &version);
         put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });
-        Done::changed(next, changes)
+        Effects::changed(next, changes)
     }
 }
 
@@ -184,13 +187,13 @@ impl Rule for Withdraw {
         self.amendment().check_limits()
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = self.amendment().seen_row(case.view)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = self.amendment().seen_row(context.view)?;
         if row.withdrawn_in.is_none() == self.undo {
-            return Ok(Done::unchanged(row.version));
+            return Ok(Effects::unchanged(row.version));
         }
-        patients::check_active(case.view, row.patient)?;
+        patients::check_active(context.view, row.patient)?;
         let withdrawn_in = (!self.undo).then_some(row.version.saturating_add(1));
-        Ok(self.amendment().next_version(case, RecordRow { withdrawn_in, ..row }))
+        Ok(self.amendment().next_version(context, RecordRow { withdrawn_in, ..row }))
     }
 }

@@ -10,7 +10,7 @@ use crate::id::AppointmentId;
 use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::PAGE_ROWS_MAX;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::AppointmentState;
 use crate::time::{ClusterTime, Interval};
 use crate::trail::Action;
@@ -40,25 +40,25 @@ impl Rule for Retire {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let entry = self.entry.read(case.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
-        let retired_at = (!self.undo).then_some(case.at);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
+        let retired_at = (!self.undo).then_some(context.at);
         if entry.retired_at.is_some() == retired_at.is_some() {
-            return Ok(Done::unchanged(1));
+            return Ok(Effects::unchanged(1));
         }
         if !self.undo
-            && let Some(first) = first_open_booking(case.view, self.entry, case.at)?
+            && let Some(first) = first_open_booking(context.view, self.entry, context.at)?
         {
             return Err(Rejection::StillBooked { first }.into());
         }
         let unit = entry.unit;
-        let mut done = self.entry.write(case.view, Entry { retired_at, ..entry })?;
+        let mut effects = self.entry.write(context.view, Entry { retired_at, ..entry })?;
         if self.undo
             && let EntryId::Room(room) = self.entry
         {
-            join_unit_blocks(case, unit, room, &mut done.changes)?;
+            join_unit_blocks(context, unit, room, &mut effects.changes)?;
         }
-        Ok(done)
+        Ok(effects)
     }
 }
 

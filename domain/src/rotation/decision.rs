@@ -1,7 +1,7 @@
 //! The steps of a key rotation before the switch: proposing, confirming and cancelling it.
 
 use super::rows::{self, Cause, RotationRow, Stage};
-use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
+use crate::bounds::{MEMBERS_MAX, check_contents, check_ids, require};
 use crate::id::{ActorId, KeyId, NodeId};
 use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::layout;
@@ -9,7 +9,7 @@ use crate::members::rows::{cluster, join_token_key, join_tokens};
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, PAGE_ROWS_MAX};
-use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -46,40 +46,40 @@ impl Rule for Propose {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.root.is_nil()])?;
-        hold(self.units.len() <= MEMBERS_MAX, Field::Node)?;
-        contents(&[&self.recovery_slot])
+        check_ids(&[self.root.is_nil()])?;
+        require(self.units.len() <= MEMBERS_MAX, Field::Node)?;
+        check_contents(&[&self.recovery_slot])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         // A restore may leave keys under the former epoch without a rotation's row. A second switch would lose them.
-        let is_rewrapping = keys::rows::rewrap_cursor(case.view)?.is_some();
-        if is_rewrapping || rows::rotation(case.view)?.is_some_and(|row| row.is_under_way()) {
+        let is_rewrapping = keys::rows::rewrap_cursor(context.view)?.is_some();
+        if is_rewrapping || rows::rotation(context.view)?.is_some_and(|row| row.is_under_way()) {
             return Err(Rejection::RotationUnderWay.into());
         }
-        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::units(case.view)? {
+        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::units(context.view)? {
             return Err(Rejection::OtherUnits.into());
         }
-        let epoch = cluster(case.view)?.map_or(0, |row| row.epoch).saturating_add(1);
-        hold(epoch <= EPOCHS_MAX, Field::Content)?;
+        let epoch = cluster(context.view)?.map_or(0, |row| row.epoch).saturating_add(1);
+        require(epoch <= EPOCHS_MAX, Field::Content)?;
         let row = RotationRow {
             epoch,
             root: self.root,
             recovery_slot: self.recovery_slot.clone(),
             cause: self.cause,
-            proposed_by: case.actor,
-            proposed_at: case.at,
+            proposed_by: context.actor,
+            proposed_at: context.at,
             is_paper_typed: false,
             confirmed_by: None,
             due_minute: 0,
             stage: Stage::Proposed,
         };
-        let mut edit = Edit::new(case.view);
+        let mut edit = Edit::new(context.view);
         edit.put(rows::rotation_key(), &row);
         // A server that joined with an older token would get the new key although the operator has not vouched for it.
-        join_tokens(case.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_key(&row.token)));
-        announce_in(case, &mut edit, Sensitive::RotationProposed)?;
-        Ok(Done::changed(epoch, edit.into_changes()))
+        join_tokens(context.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_key(&row.token)));
+        announce_in(context, &mut edit, Sensitive::RotationProposed)?;
+        Ok(Effects::changed(epoch, edit.into_changes()))
     }
 }
 
@@ -104,12 +104,13 @@ impl Rule for NotePaper {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         Ok(match self.proposed {
-            None => Done::row(rows::paper_checked_key(), &case.at),
-            Some(root) => {
-                Done::row(rows::rotation_key(), &RotationRow { is_paper_typed: true, ..proposed(case.view, root)? })
-            }
+            None => Effects::row(rows::paper_checked_key(), &context.at),
+            Some(root) => Effects::row(
+                rows::rotation_key(),
+                &RotationRow { is_paper_typed: true, ..proposed(context.view, root)? },
+            ),
         })
     }
 }
@@ -131,24 +132,25 @@ impl Rule for Confirm {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        people::check_own_session(case.view, &case.actor)?;
-        let row = proposed(case.view, self.0)?;
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        people::check_own_session(context.view, &context.actor)?;
+        let row = proposed(context.view, self.0)?;
         if !row.is_paper_typed {
             return Err(Rejection::NotThisStep.into());
         }
         if row.confirmed_by.is_some() {
-            return Ok(Done::unchanged(row.epoch));
+            return Ok(Effects::unchanged(row.epoch));
         }
-        people::check_first_person(case.view, &row.proposed_by)?;
-        let (mut edit, mut due_minute) = (Edit::new(case.view), 0);
+        people::check_first_person(context.view, &row.proposed_by)?;
+        let mut edit = Edit::new(context.view);
+        let mut due_minute = 0;
         if matches!(row.cause, Cause::PaperLost | Cause::StickLost) {
-            due_minute = waits::due_after(case.view, waits::ANNOUNCED_DAYS)?;
-            announce_in(case, &mut edit, Sensitive::RotationWaits)?;
+            due_minute = waits::due_after(context.view, waits::ANNOUNCED_DAYS)?;
+            announce_in(context, &mut edit, Sensitive::RotationWaits)?;
         }
-        let row = RotationRow { confirmed_by: Some(case.actor), due_minute, ..row };
+        let row = RotationRow { confirmed_by: Some(context.actor), due_minute, ..row };
         edit.put(rows::rotation_key(), &row);
-        Ok(Done::changed(row.epoch, edit.into_changes()))
+        Ok(Effects::changed(row.epoch, edit.into_changes()))
     }
 }
 
@@ -169,24 +171,29 @@ impl Rule for Cancel {
         Ok(())
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let (row, mut edit) = (proposed(case.view, self.0)?, Edit::new(case.view));
-        cancel(case, &mut edit, &row)?;
-        Ok(Done::changed(row.epoch, edit.into_changes()))
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = proposed(context.view, self.0)?;
+        let mut edit = Edit::new(context.view);
+        cancel(context, &mut edit, &row)?;
+        Ok(Effects::changed(row.epoch, edit.into_changes()))
     }
 }
 
-fn cancel(case: &Case<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
-    edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Cancelled(case.at), ..row.clone() });
-    announce_in(case, edit, Sensitive::RotationCancelled)
+fn cancel(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
+    edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Cancelled(context.at), ..row.clone() });
+    announce_in(context, edit, Sensitive::RotationCancelled)
 }
 
 /// Reacts to the end of `author`'s access. A rotation that they proposed is cancelled, because they know its recovery key. One
 /// that they confirmed waits for another manager.
-pub(crate) fn end_rotation_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn end_rotation_by(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == Stage::Proposed) else { return Ok(()) };
     if row.proposed_by.id == author {
-        cancel(case, edit, &row)?;
+        cancel(context, edit, &row)?;
     } else if row.confirmed_by.is_some_and(|manager| manager.id == author) {
         edit.put(rows::rotation_key(), &RotationRow { confirmed_by: None, due_minute: 0, ..row });
     }
@@ -207,16 +214,16 @@ impl Rule for NoteRoot {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        ids(&[self.0.is_nil()])
+        check_ids(&[self.0.is_nil()])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        Ok(Done { node: Some(case.via), ..Done::row(rows::root_held_key(case.via), &self.0) })
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_held_key(context.via), &self.0) })
     }
 }
 
 /// The rotation with this root key, if it has neither switched nor been cancelled.
-pub(super) fn proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, Stop> {
+pub(super) fn proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, RuleError> {
     let row = rows::rotation(view)?.filter(|row| row.root == root && row.stage == Stage::Proposed);
     Ok(row.ok_or(Rejection::NotThisStep)?)
 }

@@ -2,7 +2,7 @@
 
 use super::decision::proposed;
 use super::rows::{self, Cause, RotationRow, Stage};
-use crate::bounds::{contents, hold};
+use crate::bounds::{check_contents, require};
 use crate::id::KeyId;
 use crate::keys::rows::{self as keys, KeyOwner, NetworkKeys, WrappedKey};
 use crate::level::{LEVEL_5, LEVEL_6, level};
@@ -11,7 +11,7 @@ use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{Edit, PAGE_ROWS_MAX};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
@@ -55,27 +55,27 @@ impl Rule for Switch {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        contents(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
+        check_contents(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = proposed(case.view, self.root)?;
-        match row.minutes_left(case.view)? {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = proposed(context.view, self.root)?;
+        match row.minutes_left(context.view)? {
             None => return Err(Rejection::NotThisStep.into()),
             Some(1..) => return Err(Rejection::StillWaiting.into()),
             Some(0) => {}
         }
-        let network = cluster(case.view)?.ok_or(Rejection::WrongClusterState)?;
+        let network = cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         let (former, epoch) = (network.epoch, row.epoch);
-        hold(rows::root_held(case.view, case.via)? == Some(self.root), Field::Node)?;
+        require(rows::root_held(context.view, context.via)? == Some(self.root), Field::Node)?;
 
-        let mut edit = Edit::new(case.view);
+        let mut edit = Edit::new(context.view);
         for (owner, key) in [
             (KeyOwner::FormerEpoch, &self.former_epoch),
             (KeyOwner::Generation(epoch), &self.generation),
             (KeyOwner::Archive(former), &self.archive),
         ] {
-            hold(key.epoch == epoch, Field::Content)?;
+            require(key.epoch == epoch, Field::Content)?;
             edit.put(keys::data_key_key(owner), key);
         }
         edit.put(cluster_key(), &ClusterRow { epoch, ..network });
@@ -84,20 +84,20 @@ impl Rule for Switch {
         edit.put(keys::epoch_key_key(epoch), &self.epoch_key);
         edit.put(keys::network_keys_key(epoch), &self.network_keys);
         edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));
-        edit.put(rows::paper_checked_key(), &case.at);
-        if level(case.view)? >= LEVEL_6 {
+        edit.put(rows::paper_checked_key(), &context.at);
+        if level(context.view)? >= LEVEL_6 {
             edit.put(rows::paper_made_key(epoch), &row.proposed_at);
         }
-        edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at: case.at, purge: None }, ..row });
+        edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at: context.at, purge: None }, ..row });
         if row.cause == Cause::NotExposed {
-            edit.put(rows::unexposed_epoch_key(epoch), &case.at);
-            edit.write(people::sign_out_all(case.view, |access| access.is_exposed)?);
+            edit.put(rows::unexposed_epoch_key(epoch), &context.at);
+            edit.write(people::sign_out_all(context.view, |access| access.is_exposed)?);
         } else {
-            edit.write(people::sign_out_all(case.view, |access| access.has_authenticator().then_some(true))?);
+            edit.write(people::sign_out_all(context.view, |access| access.has_authenticator().then_some(true))?);
         }
-        purge::note_key_change(&mut edit, case.at)?;
-        announce_in(case, &mut edit, Sensitive::KeysRotated)?;
-        Ok(Done::changed(epoch, edit.into_changes()))
+        purge::note_key_change(&mut edit, context.at)?;
+        announce_in(context, &mut edit, Sensitive::KeysRotated)?;
+        Ok(Effects::changed(epoch, edit.into_changes()))
     }
 }
 
@@ -116,17 +116,21 @@ impl Rule for Rewrap {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.0.is_empty()), Field::Content)
+        require(
+            self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.0.is_empty()),
+            Field::Content,
+        )
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let cursor = keys::rewrap_cursor(case.view)?.ok_or(Rejection::NotThisStep)?;
-        let epoch = cluster(case.view)?.map_or(0, |row| row.epoch);
-        let mut edit = Edit::new(case.view);
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let cursor = keys::rewrap_cursor(context.view)?.ok_or(Rejection::NotThisStep)?;
+        let epoch = cluster(context.view)?.map_or(0, |row| row.epoch);
+        let mut edit = Edit::new(context.view);
         for (owner, new) in &self.0 {
-            hold(new.epoch == epoch, Field::Content)?;
+            require(new.epoch == epoch, Field::Content)?;
             // The patient may have been erased since the node read the key.
-            if keys::data_key(case.view, *owner)?.is_some_and(|old| old.key_id == new.key_id && is_left(&old, epoch)) {
+            if keys::data_key(context.view, *owner)?.is_some_and(|old| old.key_id == new.key_id && is_left(&old, epoch))
+            {
                 edit.put(keys::data_key_key(*owner), new);
             }
         }
@@ -135,16 +139,16 @@ impl Rule for Rewrap {
         let more = page.last().filter(|_| page.len() == PAGE_ROWS_MAX);
         if let Some((next, _)) = page.iter().find(|(_, key)| is_left(key, epoch)).or(more) {
             edit.put(keys::rewrap_cursor_key(), &ByteVec::from(keys::data_key_key(*next)));
-            return Ok(Done::unlisted(edit.into_changes()));
+            return Ok(Effects::unaudited(edit.into_changes()));
         }
         edit.delete(keys::rewrap_cursor_key());
         edit.delete(keys::data_key_key(KeyOwner::FormerEpoch));
-        purge::note_key_change(&mut edit, case.at)?;
+        purge::note_key_change(&mut edit, context.at)?;
         let purge = Some(purge::request(&mut edit)?);
-        if let Some(row @ RotationRow { stage: Stage::Switched { at, .. }, .. }) = rows::rotation(case.view)? {
+        if let Some(row @ RotationRow { stage: Stage::Switched { at, .. }, .. }) = rows::rotation(context.view)? {
             edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at, purge }, ..row });
         }
-        Ok(Done::changed(epoch, edit.into_changes()))
+        Ok(Effects::changed(epoch, edit.into_changes()))
     }
 }
 

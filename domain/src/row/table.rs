@@ -21,7 +21,7 @@ macro_rules! with_table {
             LEADERSHIP = 0x16: (lead::LeadershipRow, 1, Untouched);
             HANDOVER = 0x17: (lead::HandoverRow, 1, Untouched);
             LEAD_POLICY = 0x18: (lead::LeadPolicy, 1, Untouched);
-            STANDING = 0x19: (layout::StandingRow, 1, Untouched);
+            STANDING = 0x19: (layout::DesiredRoleRow, 1, Untouched);
             LAYOUT = 0x1a: (layout::LayoutRow, 1, Untouched);
             LEVEL = 0x1b: (upgrade::LevelRow, 2, Untouched);
             ARCHIVE_COPY = 0x1c: (rows::CopyRow, 3, Untouched);
@@ -122,7 +122,7 @@ macro_rules! with_table {
             DESK = 0xad:
                 0 (oversight::Settings, 5, Untouched),
                 1 (oversight::SetStatement, 5, Untouched),
-                2 (oversight::Watch, 5, Untouched);
+                2 (oversight::AlertScan, 5, Untouched);
             RESIDENCE = 0xae: (oversight::Residence, 5, Untouched);
             TRANSFER_BASIS = 0xaf: (String, 5, Untouched);
 
@@ -138,7 +138,7 @@ macro_rules! with_table {
             REPOSITORY_ARRIVAL = 0xba: (computers::Arrival, 5, Untouched);
             REPOSITORY_DELETED = 0xbb: (computers::FileName, 5, Untouched);
             REPOSITORY_IN_USE = 0xbc: (ClusterTime, 5, Untouched);
-            REPOSITORY_COPIED = 0xbd: (computers::rows::Copied, 5, Untouched);
+            REPOSITORY_COPIED = 0xbd: (computers::rows::CopyProgress, 5, Untouched);
             REPOSITORY_SERVER = 0xbe: (computers::ServerRow, 5, Untouched);
 
             // Imports
@@ -164,7 +164,7 @@ macro_rules! with_table {
             BROWSER = 0xd9: (door::Browser, 6, Untouched);
 
             LOCK = 0xda: (lock::LockRow, 6, Untouched);
-            DOOR_VISIT = 0xdb: (door::rows::Visit, 6, Untouched);
+            DOOR_VISIT = 0xdb: (door::rows::GatewayUse, 6, Untouched);
             DEVICE = 0xdc: (door::devices::Device, 7, Untouched);
 
             // Rotations without an exposure
@@ -178,7 +178,7 @@ macro_rules! with_table {
             ERASURE = 0xe1: (privacy::ErasureRow, 5, Kept);
             ERASURE_OF_PATIENT = 0xe2: (u32, 5, Deleted);
             PRIVACY_HEAD = 0xe3: (rows::PrivacyHead, 5, Updated);
-            DRAINED = 0xe4: (rows::Drained, 5, Untouched);
+            DRAINED = 0xe4: (rows::OutboxDrained, 5, Untouched);
             ERASED_KEY = 0xe5: (ClusterTime, 5, Updated);
             FORGOTTEN_COPY = 0xe6: (rows::CopyRow, 5, Untouched);
             DESTROYED = 0xe7: (ClusterTime, 5, Untouched);
@@ -187,7 +187,7 @@ macro_rules! with_table {
             ROTATION = 0xea: (rotation::RotationRow, 5, Untouched);
             ROOT_HELD = 0xeb: (KeyId, 5, Untouched);
             PURGE = 0xec: (purge::PurgeRow, 5, Updated);
-            PURGED = 0xed: (purge::Purged, 5, Untouched);
+            PURGED = 0xed: (purge::LastPurge, 5, Untouched);
             WAIT_CLOCK = 0xee: (u64, 5, Untouched);
             PAPER_CHECKED = 0xef: (ClusterTime, 5, Untouched);
         }

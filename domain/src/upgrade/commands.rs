@@ -1,12 +1,12 @@
 //! The command that raises the format level.
 
-use crate::bounds::{hold, operators_reason};
+use crate::bounds::{operators_reason, require};
 use crate::id::NodeId;
 use crate::level::{self, LEVEL_5, LEVEL_FIRST, LevelRow};
-use crate::members::layout::{self, Standing};
+use crate::members::layout::{self, DesiredRole};
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -30,7 +30,7 @@ pub struct Capability {
 /// The rows cannot be read.
 pub fn nodes(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
     let standings = layout::standings(view)?;
-    Ok(standings.into_iter().filter(|(_, standing)| *standing != Standing::Removed).map(|(node, _)| node).collect())
+    Ok(standings.into_iter().filter(|(_, standing)| *standing != DesiredRole::Removed).map(|(node, _)| node).collect())
 }
 
 /// Raises the format level for good, if it is still `seen` and every node of the cluster was found to support the new one.
@@ -57,31 +57,31 @@ impl Rule for RaiseLevel<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.programs.len() <= PROGRAMS_MAX, Field::Node)?;
+        require(self.programs.len() <= PROGRAMS_MAX, Field::Node)?;
         operators_reason(self.reason)
     }
 
-    fn decide(&self, case: &Case<'_>) -> Ruling {
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (seen, to) = (*self.seen, *self.to);
-        let current = level::level(case.view)?;
+        let current = level::level(context.view)?;
         if to <= current {
-            return Ok(Done::unchanged(current));
+            return Ok(Effects::unchanged(current));
         }
         if seen != current {
             return Err(Rejection::StaleVersion { current }.into());
         }
-        for node in nodes(case.view)? {
+        for node in nodes(context.view)? {
             let newest = self.programs.iter().find(|program| program.node == node).map_or(0, |program| program.newest);
             if newest < to {
                 return Err(Rejection::MemberTooOld { node, newest }.into());
             }
         }
-        let row = LevelRow { level: to, raised_at: case.at, by: case.actor.id, reason: self.reason.to_owned() };
+        let row = LevelRow { level: to, raised_at: context.at, by: context.actor.id, reason: self.reason.to_owned() };
         let mut changes = Changes::new();
         put(&mut changes, level::level_key(), &row);
-        if let Some(former) = level::level_row(case.view)?.filter(|former| former.level >= LEVEL_5) {
+        if let Some(former) = level::level_row(context.view)?.filter(|former| former.level >= LEVEL_5) {
             put(&mut changes, level::former_level_key(former.level), &former);
         }
-        Ok(Done::changed(to, changes))
+        Ok(Effects::changed(to, changes))
     }
 }

@@ -3,7 +3,7 @@
 use crate::world::*;
 use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::command::AppointmentState as State;
-use plantao_domain::outcome::{Resource, What};
+use plantao_domain::outcome::{ObjectKind, Resource};
 use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner};
 use plantao_domain::*;
 use proptest::prelude::*;
@@ -77,7 +77,7 @@ impl Naive {
                 }
                 if let Some(b) = self.0.iter().find(|b| b.id == *appointment) {
                     let same = b.patient == *patient && b.slot == *slot && b.encaixe == encaixe && b.holds();
-                    let exists = rejected(Rejection::Exists { what: What::Appointment });
+                    let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
                     return if same { confirmed(b.version, false) } else { exists };
                 }
                 if let Some(no) = self.obstacle(*appointment, *patient, slot, encaixe) {
@@ -93,7 +93,7 @@ impl Naive {
                     return rejected(no);
                 }
                 let Some(place) = self.0.iter().position(|b| b.id == *appointment) else {
-                    return rejected(Rejection::Unknown { what: What::Appointment });
+                    return rejected(Rejection::Unknown { what: ObjectKind::Appointment });
                 };
                 let b = self.0[place].clone();
                 if b.version != *seen_version {
@@ -113,7 +113,7 @@ impl Naive {
             }
             Command::ChangeAppointmentState { appointment, seen_version, state, .. } => {
                 let Some(b) = self.0.iter_mut().find(|b| b.id == *appointment) else {
-                    return rejected(Rejection::Unknown { what: What::Appointment });
+                    return rejected(Rejection::Unknown { what: ObjectKind::Appointment });
                 };
                 if b.version != *seen_version {
                     return rejected(Rejection::StaleVersion { current: b.version });
@@ -277,7 +277,7 @@ fn repeated_booking_is_confirmed_only_while_it_holds_its_slot() {
     assert_eq!(world.send(same()), confirmed(1, true));
     assert_eq!(world.send(same()), confirmed(1, false));
     assert_eq!(world.send(state(1, 1, State::NoShow)), confirmed(2, true));
-    assert_eq!(world.send(same()), rejected(Rejection::Exists { what: What::Appointment }));
+    assert_eq!(world.send(same()), rejected(Rejection::Exists { what: ObjectKind::Appointment }));
 }
 
 #[test]

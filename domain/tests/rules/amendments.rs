@@ -1,7 +1,7 @@
 //! The agenda's features from format level 5 on: corrections, blocks over bookings, and check-ins that open a chart.
 
 use crate::world::*;
-use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Earlier, Overlap, Returned};
+use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, BookingToRestore, Overlap, RestoreTarget};
 use plantao_domain::command::AppointmentState::{Arrived, Cancelled, Closed};
 use plantao_domain::outcome::Resource;
 use plantao_domain::people::may_open_chart;
@@ -30,7 +30,7 @@ fn back(seen_version: u32, to: u32) -> Command {
         unit: unit(1),
         reason: sealed("engano"),
         at: time(START),
-        items: vec![Returned { appointment: appointment(1), seen_version, to: Earlier::Version(to) }],
+        items: vec![BookingToRestore { appointment: appointment(1), seen_version, to: RestoreTarget::Version(to) }],
     }
 }
 

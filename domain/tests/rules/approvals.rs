@@ -91,7 +91,7 @@ fn every_approval_needs_another_person() {
 }
 
 #[test]
-fn a_dismissed_person_cannot_be_the_second() {
+fn dismissed_person_cannot_give_the_second_approval() {
     for Approval { mut world, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
         dismiss(&mut world, manager());
         // For the review of an alert, the node does this check: it refuses the ended session.

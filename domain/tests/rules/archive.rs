@@ -3,7 +3,7 @@
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
 use plantao_domain::archive::*;
-use plantao_domain::layout::{self, Standing};
+use plantao_domain::layout::{self, DesiredRole};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::prefix;
 use plantao_domain::*;
@@ -152,12 +152,12 @@ fn copy_failure_lasts_until_a_success_and_connection_time_until_the_next_connect
     assert_eq!(send(CopyEvent::Unplugged, true), (None, None, false));
 }
 
-fn checked(hours_ago: u64, trial: Trial) -> CopyEvent {
+fn checked(hours_ago: u64, trial: TrialRestoreKey) -> CopyEvent {
     CopyEvent::Checked(Check { oldest_read_age_ms: hours_ago * HOUR as u64, trial: Some(trial), has_repaired: true })
 }
 
 pub(crate) fn checks() -> (World, Vec<Command>) {
-    let events = [attached("1f", 1), checked(5, Trial::RecoveryKey), CopyEvent::Returned];
+    let events = [attached("1f", 1), checked(5, TrialRestoreKey::RecoveryKey), CopyEvent::Returned];
     (at_level(8), events.map(|event| report(1, event, false)).into())
 }
 
@@ -173,10 +173,10 @@ fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
         Some((hours_ago(checks.read_since), checks.tried_at.map(hours_ago), checks.tried_with_key_at.map(hours_ago)))
     };
     assert_eq!(send(attached("1f", 1), false), None);
-    assert_eq!(send(checked(0, Trial::RecoveryKey), true), None, "a service has no recovery key");
-    assert_eq!(send(checked(0, Trial::RecoveryKey), false), Some((0, Some(0), Some(0))));
+    assert_eq!(send(checked(0, TrialRestoreKey::RecoveryKey), true), None, "a service has no recovery key");
+    assert_eq!(send(checked(0, TrialRestoreKey::RecoveryKey), false), Some((0, Some(0), Some(0))));
     assert_eq!(send(attached("1f", 2), true), Some((1, Some(1), Some(1))));
-    assert_eq!(send(checked(9, Trial::RootKey), true), Some((2, Some(0), Some(2))));
+    assert_eq!(send(checked(9, TrialRestoreKey::RootKey), true), Some((2, Some(0), Some(2))));
     let CopyEvent::Attached(content, medium) = attached("1f", 3) else { unreachable!() };
     assert_eq!(
         send(CopyEvent::Attached(content, CopyMedium { paper: Some(2), ..medium }), true),
@@ -221,9 +221,11 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
         };
         let envelope = Envelope { via: node, ..world.envelope(Command::NoteRecovery { recovery }) };
         assert_eq!(world.apply(&envelope).outcome, confirmed(incarnation, true));
-        let members =
-            layout::standings(&world.rows).unwrap().into_iter().filter(|(_, standing)| *standing != Standing::Removed);
-        assert_eq!(members.collect::<Vec<_>>(), [(node, Standing::Voter)]);
+        let members = layout::standings(&world.rows)
+            .unwrap()
+            .into_iter()
+            .filter(|(_, standing)| *standing != DesiredRole::Removed);
+        assert_eq!(members.collect::<Vec<_>>(), [(node, DesiredRole::Voter)]);
         assert_eq!(rows::cluster(&world.rows).unwrap().unwrap().next_node, NodeId(6.max(node.0 + 1)));
         assert_eq!(rows::join_tokens(&world.rows, 10).unwrap(), []);
     }

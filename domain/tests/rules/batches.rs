@@ -6,7 +6,7 @@ use plantao_domain::agenda::Overlap;
 use plantao_domain::archive::{EndImageWait, begin_image_wait};
 use plantao_domain::audit::verify_chain;
 use plantao_domain::command::{Batch, Grouping, Part};
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::rows::{self, AuditFrom, prefix};
 use plantao_domain::*;
 use proptest::prelude::*;
@@ -102,7 +102,7 @@ pub(crate) fn broken() -> Rejection {
 }
 
 #[test]
-fn a_write_is_refused_if_the_one_that_it_builds_on_changed_nothing() {
+fn batched_write_is_refused_if_the_write_it_depends_on_changed_nothing() {
     assert_eq!(broken(), Rejection::BatchBroken);
     let parts = vec![
         write(register_patient(9, 1, vec![tag(9)])),
@@ -117,7 +117,7 @@ fn a_write_is_refused_if_the_one_that_it_builds_on_changed_nothing() {
 fn each_write_needs_its_own_right_and_a_repetition_gets_the_same_answers() {
     let mut world = World::begun_at(5);
     let as_reception = |command| Part::Write { role: Role::Reception, builds_on: None, command: Box::new(command) };
-    let unknown = Rejection::Unknown { what: What::Patient };
+    let unknown = Rejection::Unknown { what: ObjectKind::Patient };
     let booking = book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse);
     let parts = vec![as_reception(booking), as_reception(add_record(1, 1, 1)), Part::Refused(unknown.clone())];
     let envelope = world.envelope(batch(Grouping::Each, parts));
@@ -162,7 +162,7 @@ fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
         assert_eq!((world.send(batch(grouping, parts)), world.objects()), (invalid.clone(), before));
     }
     let inner = batch(Grouping::Each, vec![write(add_record(1, 1, 1))]);
-    let imported = inner.clone().for_import(ImportId::default(), imports::Deed::Write);
+    let imported = inner.clone().for_import(ImportId::default(), imports::ImportAction::Write);
     for nested in [batch(Grouping::Each, vec![write(inner.clone())]), imported] {
         assert!(codec::decode_envelope(&codec::encode_envelope(&world.envelope(nested))).is_err());
     }

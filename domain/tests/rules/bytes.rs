@@ -8,7 +8,7 @@ use plantao_domain::audit::ReadNote;
 use plantao_domain::codec::*;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::images::ChunkEpoch;
-use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::outcome::{Field, ObjectKind, Resource};
 use plantao_domain::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_domain::*;
 use proptest::prelude::*;
@@ -26,8 +26,8 @@ pub(crate) fn outcomes() -> Vec<Outcome> {
         Expired,
         RequestIdReused,
         LifetimeTooLong,
-        Unknown { what: What::Patient },
-        Exists { what: What::Record },
+        Unknown { what: ObjectKind::Patient },
+        Exists { what: ObjectKind::Record },
         StaleVersion { current: 70_000 },
         SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) },
         EmptyInterval,

@@ -113,7 +113,7 @@ fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
     assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
-    let named = Actor { through: Some(command::Through { program: person(0), is_asserted: true }), ..doctor };
+    let named = Actor { through: Some(command::ViaProgram { program: person(0), is_asserted: true }), ..doctor };
     let elsewhere = (Some(named), add_record(3, 7, 1));
     assert_eq!(warns_after(&[note(2, 7), separate(), elsewhere]), [true, true], "another program asks for no check");
     assert_eq!(warns_after(&[separate(), note(2, 7)]), [false, false]);

@@ -2,7 +2,7 @@
 
 use crate::world::*;
 use plantao_domain::bounds::NO_TOKEN;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, KeyOwner, Purpose, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
@@ -19,7 +19,7 @@ fn demographics_have_versions_and_a_repeated_registration_changes_nothing() {
     let tokens = vec![tag(50), tag(51)];
     assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(1, true));
     assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(1, false));
-    let exists = rejected(Rejection::Exists { what: What::Patient });
+    let exists = rejected(Rejection::Exists { what: ObjectKind::Patient });
     assert_eq!(world.send(register_patient(9, 2, tokens.clone())), exists);
     assert_eq!(world.send(register_patient(9, 1, vec![tag(52)])), exists);
     assert_eq!(world.send(amend_patient(9, 2, vec![])), rejected(Rejection::StaleVersion { current: 1 }));
@@ -66,7 +66,7 @@ fn a_cpf_is_found_behind_any_number_of_telephones() {
 }
 
 #[test]
-fn a_consent_covers_what_it_names_from_its_first_instant_to_before_its_last() {
+fn consent_covers_its_purposes_over_a_half_open_interval() {
     let mut world = World::new();
     assert_eq!(world.send(grant(7, 1, 1)), confirmed(1, true));
     let row = rows::consent(&world.rows, consent(7)).unwrap().unwrap();
@@ -79,7 +79,7 @@ fn a_consent_covers_what_it_names_from_its_first_instant_to_before_its_last() {
 }
 
 #[test]
-fn a_corrected_record_keeps_what_it_said_before() {
+fn amended_record_keeps_its_earlier_versions() {
     let mut world = World::new();
     let amend = |seen_version, reason: &str| Command::AmendRecord {
         record: record(1),
@@ -90,7 +90,7 @@ fn a_corrected_record_keeps_what_it_said_before() {
     };
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, true));
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, false));
-    assert_eq!(world.send(add_record(1, 2, 1)), rejected(Rejection::Exists { what: What::Record }));
+    assert_eq!(world.send(add_record(1, 2, 1)), rejected(Rejection::Exists { what: ObjectKind::Record }));
     assert_eq!(world.send(amend(1, "")), rejected(Rejection::ReasonMissing));
     assert_eq!(world.send(amend(1, "typo")), confirmed(2, true));
     assert_eq!(world.send(amend(1, "typo")), rejected(Rejection::StaleVersion { current: 2 }));
@@ -139,13 +139,13 @@ proptest! {
                     None => confirmed(1, true),
                     Some((holder, false, version)) if holder == whom => confirmed(version, false),
                     Some((holder, true, _)) if holder == whom => rejected(Rejection::Revoked),
-                    Some(_) => rejected(Rejection::Exists { what: What::Consent }),
+                    Some(_) => rejected(Rejection::Exists { what: ObjectKind::Consent }),
                 };
                 naive.entry(n).or_insert((whom, false, 1));
                 (grant(n, whom, 1), expected)
             } else {
                 let expected = match known {
-                    None => rejected(Rejection::Unknown { what: What::Consent }),
+                    None => rejected(Rejection::Unknown { what: ObjectKind::Consent }),
                     Some((_, true, _)) => rejected(Rejection::Revoked),
                     Some((_, false, version)) if version != seen_version => {
                         rejected(Rejection::StaleVersion { current: version })

@@ -1,7 +1,7 @@
 //! Creating a cluster, joining it, handing over the root key once, and registering the directory.
 
 use crate::world::*;
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::rows;
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::*;
@@ -19,7 +19,7 @@ fn joined(node: u64) -> Outcome {
 }
 
 #[test]
-fn before_there_is_a_cluster_nothing_is_written() {
+fn commands_write_nothing_before_the_cluster_is_created() {
     let mut world = World::empty();
     for command in samples().into_iter().skip(1) {
         assert_eq!(world.send(command), rejected(Rejection::WrongClusterState));
@@ -79,7 +79,7 @@ fn the_root_key_is_handed_once_and_never_off_site() {
     assert_eq!(world.send(hand(2)), confirmed(0, true));
     assert_eq!(world.send(hand(2)), confirmed(0, false));
     assert_eq!(world.send(hand(3)), rejected(Rejection::Invalid { field: Field::Node }));
-    assert_eq!(world.send(hand(4)), rejected(Rejection::Unknown { what: What::Node }));
+    assert_eq!(world.send(hand(4)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
 }
 
 #[test]
@@ -100,13 +100,13 @@ fn the_directory_is_registered_once() {
     let chamber = |n, at| Command::RegisterRoom { room: room(n), unit: unit(at), content: content.clone() };
     let exists = |what| rejected(Rejection::Exists { what });
     assert_eq!(world.send(register(1, "centro")), confirmed(1, false));
-    assert_eq!(world.send(register(1, "outro")), exists(What::Unit));
-    assert_eq!(world.send(register(3, "centro")), exists(What::Unit));
+    assert_eq!(world.send(register(1, "outro")), exists(ObjectKind::Unit));
+    assert_eq!(world.send(register(3, "centro")), exists(ObjectKind::Unit));
     assert_eq!(world.send(person(1, 1)), confirmed(1, false));
-    assert_eq!(world.send(person(1, 2)), exists(What::Practitioner));
-    assert_eq!(world.send(person(9, 9)), rejected(Rejection::Unknown { what: What::Unit }));
+    assert_eq!(world.send(person(1, 2)), exists(ObjectKind::Practitioner));
+    assert_eq!(world.send(person(9, 9)), rejected(Rejection::Unknown { what: ObjectKind::Unit }));
     assert_eq!(world.send(chamber(1, 1)), confirmed(1, false));
-    assert_eq!(world.send(chamber(1, 2)), exists(What::Room));
+    assert_eq!(world.send(chamber(1, 2)), exists(ObjectKind::Room));
     let view = &world.rows;
     assert_eq!(rows::unit_by_slug(view, "centro").unwrap(), Some(unit(1)));
     assert_eq!(rows::units(view, None, 9).unwrap().len(), 2);

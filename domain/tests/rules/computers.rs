@@ -10,7 +10,7 @@ use FileKind::{Config, Index, Key, Lock, Pack, Snapshot};
 use plantao_domain::computers::{rows as repositories, *};
 use plantao_domain::images::{BackupUpload, ChunkEntry, FRAME_BYTES, Holders, Receipt, part_digest};
 use plantao_domain::notices::Sensitive;
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::rows::{self, prefix};
 use plantao_domain::*;
 use std::collections::BTreeSet;
@@ -153,8 +153,8 @@ pub(crate) fn row(world: &World) -> ComputerRow {
     repositories::computer(&world.rows, NAME).unwrap().unwrap()
 }
 
-fn standing(world: &World) -> Standing {
-    Standing::of(&world.rows, &Holders::read(&world.rows).unwrap(), &row(world), time(world.now)).unwrap()
+fn standing(world: &World) -> BackupStatus {
+    BackupStatus::of(&world.rows, &Holders::read(&world.rows).unwrap(), &row(world), time(world.now)).unwrap()
 }
 
 /// Stores these files, which take the next numbers, and copies them to a second site.
@@ -178,11 +178,11 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     // Node 4 shares the site of node 1.
     done(&mut world, [fetched(2), put_receipts(&[receipt_of(1, 100, (4, 4))])]);
     assert_eq!(world.send(note_copied()), confirmed(0, false));
-    let Standing { state, last_backup, last_protected, waiting_bytes, .. } = standing(&world);
+    let BackupStatus { state, last_backup, last_protected, waiting_bytes, .. } = standing(&world);
     assert_eq!((state, last_backup, last_protected, waiting_bytes), (State::OnlyInUnit, arrived, None, 200));
 
     done(&mut world, [fetched(1), note_copied()]);
-    let Standing { state, last_protected, waiting_bytes, .. } = standing(&world);
+    let BackupStatus { state, last_protected, waiting_bytes, .. } = standing(&world);
     assert_eq!((state, last_protected, waiting_bytes), (State::Protected, arrived, 0));
     world.now += 36 * HOUR - 10_000;
     assert!(!standing(&world).is_late);
@@ -384,14 +384,14 @@ fn each_limit_has_its_refusal() {
     }
     let cases = [
         (vec![], add("Caixa 2", id(18, 2)), invalid(Field::Slug)),
-        (vec![], add("outro", id(18, 1)), Exists { what: What::Computer }),
+        (vec![], add("outro", id(18, 1)), Exists { what: ObjectKind::Computer }),
         (others, add("outro", id(18, 2)), TooManyComputers),
         (vec![remove()], add(NAME, id(18, 2)), ComputerRemoved),
         (vec![], set_quota(QUOTA_BYTES_MIN - 1), invalid(Field::Quota)),
         (vec![], allow_pruning(PRUNING_MS_MAX + 1), invalid(Field::Period)),
         (vec![], renew(3, 1), StaleVersion { current: 1 }),
         (vec![renew(2, 7), ask()], collect(true), AccountExpired),
-        (vec![], with(Pack, |file| file.computer = "outro".into()), Unknown { what: What::Computer }),
+        (vec![], with(Pack, |file| file.computer = "outro".into()), Unknown { what: ObjectKind::Computer }),
         (vec![], with(Pack, |file| file.bytes = FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Lock, |file| file.bytes = SMALL_FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Pack, |file| file.bytes = 99), invalid(Field::Chunks)),
@@ -457,7 +457,7 @@ pub(crate) fn refusals() -> Vec<Rejection> {
         ComputerRemoved,
         TooManyComputers,
         HandoverUnconfirmed,
-        Unknown { what: What::Computer },
+        Unknown { what: ObjectKind::Computer },
         Invalid { field: Field::Quota },
         Invalid { field: Field::Period },
     ]

@@ -3,7 +3,7 @@
 use crate::door::{judge, know, set};
 use crate::erasure::clinic_at;
 use crate::world::*;
-use plantao_domain::door::devices::{Device, ExcuseDevice, NoteDevice, NotePageMark, Reach, device};
+use plantao_domain::door::devices::{Device, ExcuseDevice, GatewayEvidence, NoteDevice, NotePageMark, device};
 use plantao_domain::*;
 
 const DAY_MS: i64 = 86_400_000;
@@ -11,7 +11,7 @@ const DOOR: u64 = 5;
 const PAGE: u64 = 6;
 
 fn used(kind: &str) -> Command {
-    let reach = Some(Reach { browser: tag(1), door_mark: DOOR, page_mark: PAGE });
+    let reach = Some(GatewayEvidence { browser: tag(1), door_mark: DOOR, page_mark: PAGE });
     Command::NoteDevice(NoteDevice { id: tag(9), kind: kind.into(), person: ActorId::default(), reach })
 }
 

@@ -8,12 +8,12 @@ use crate::bytes::{check_row, print_rows, printed};
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
 use plantao_domain::archive::{CopyContent, NoteCopy};
-use plantao_domain::command::{AppointmentState, Through};
-use plantao_domain::layout::{MemberChange, Standing};
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::command::{AppointmentState, ViaProgram};
+use plantao_domain::layout::{DesiredRole, MemberChange};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::people::{Amend, Change, Column, Duties, Invite, Manage, Settle};
 use plantao_domain::privacy::*;
-use plantao_domain::provisional::{Held, NoteDelivery, Origin, Topic, Verdict};
+use plantao_domain::provisional::{HeldRequest, NoteDelivery, Origin, Topic, Verdict};
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::waits::{DAY_MINUTES, STEP_MINUTES};
 use plantao_domain::*;
@@ -158,7 +158,7 @@ fn booking(n: u8, whom: u8, hour: i64) -> Command {
 }
 
 pub(crate) fn remove_node(node: u64) -> Command {
-    let changes = vec![MemberChange { node: NodeId(node), to: Standing::Removed }];
+    let changes = vec![MemberChange { node: NodeId(node), to: DesiredRole::Removed }];
     Command::ChangeMembers { changes, version: 0, reason: "roubado".into(), allow_fewer_voters: true }
 }
 
@@ -214,7 +214,7 @@ fn patient_request_shortens_retention_only_without_a_future_booking_or_a_pending
     done(&mut world, [ask(&[4], Basis::Request), pending_item(3)]);
     assert_eq!(world.send(ask(&[2, 4], Basis::Request)), rejected(Rejection::AlreadyRequested { patient: patient(4) }));
     assert_eq!(world.send(ask(&[3], Basis::Request)), rejected(Rejection::HasPendingItem { patient: patient(3) }));
-    assert_eq!(world.send(ask(&[77], Basis::Request)), rejected(Rejection::Unknown { what: What::Patient }));
+    assert_eq!(world.send(ask(&[77], Basis::Request)), rejected(Rejection::Unknown { what: ObjectKind::Patient }));
     assert_eq!(world.send(ask(&[2], Basis::Listed)), rejected(Rejection::Invalid { field: Field::Kind }));
 }
 
@@ -232,7 +232,7 @@ fn open_erasures_and_their_patients_are_bounded() {
 fn pending_item(n: u8) -> Command {
     let origin =
         Origin { request: request(9_000), tag: tag(7), unit: unit(1), made_at: time(START), certificate: "0a".into() };
-    let held = Held {
+    let held = HeldRequest {
         topic: Topic::Chart,
         code: 1203,
         author: who(Role::Clinician, Some(1)),
@@ -260,7 +260,7 @@ fn a_hold_covers_the_whole_person_until_two_people_lift_it() {
 #[test]
 fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
     let mut world = clinic();
-    let asserted = |actor| Actor { through: Some(Through { program: person(0), is_asserted: true }), ..actor };
+    let asserted = |actor| Actor { through: Some(ViaProgram { program: person(0), is_asserted: true }), ..actor };
     let request = ask(&[4], Basis::Request);
     for (actor, command, refusal) in [
         (who(Role::Dpo, None), request.clone(), Some(Rejection::NeedsOwnSession)),
@@ -437,7 +437,8 @@ fn a_node_reports_only_purges_that_were_asked_for_and_only_what_is_out_of_use_is
     assert_eq!([1, 2].map(|node| purge::purged(&world.rows, NodeId(node)).unwrap().number), [0, 1]);
 
     done(&mut world, [note_copy(true)]);
-    for (holder, leaves) in [(Holder::Node(NodeId(4)), remove_node(4)), (Holder::Copy(copy()), note_copy(false))] {
+    for (holder, leaves) in [(KeyHolder::Node(NodeId(4)), remove_node(4)), (KeyHolder::Copy(copy()), note_copy(false))]
+    {
         let declare = Command::DeclareDestroyed(DeclareDestroyed(holder));
         assert_eq!(world.send(declare.clone()), rejected(Rejection::StillAMember));
         done(&mut world, [leaves, declare]);
@@ -456,9 +457,9 @@ fn note_copy(is_used: bool) -> Command {
 
 /// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. Only node 1 sends them.
 pub(crate) fn samples() -> Vec<Command> {
-    let changes = [2, 4].map(|node| MemberChange { node: NodeId(node), to: Standing::Removed }).into();
+    let changes = [2, 4].map(|node| MemberChange { node: NodeId(node), to: DesiredRole::Removed }).into();
     let signature = rows::ListSignature { listed: 1, until: time(START), network_key: tag(5), signature: [6; 64] };
-    let line = |n| Listed { key: key(n), at: time(START), patient: Some(patient(n)) };
+    let line = |n| ErasureListEntry { key: key(n), at: time(START), patient: Some(patient(n)) };
     let days = (0..=WAIT_DAYS)
         .map(|day| Command::CountMinutes(CountMinutes { seen: day * DAY_MINUTES, minutes: DAY_MINUTES }));
     let mut commands = vec![
@@ -482,8 +483,8 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::LoadErasureList(LoadList { lines: vec![line(2)], is_verified: false }),
         note_copy(true),
         note_copy(false),
-        Command::DeclareDestroyed(DeclareDestroyed(Holder::Copy(copy()))),
-        Command::DeclareDestroyed(DeclareDestroyed(Holder::Node(NodeId(4)))),
+        Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Copy(copy()))),
+        Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Node(NodeId(4)))),
     ]);
     commands
 }
@@ -505,8 +506,8 @@ pub(crate) fn refusals() -> Vec<Rejection> {
         RotationUnderWay,
         OtherUnits,
         StillAMember,
-        Unknown { what: What::Erasure },
-        Unknown { what: What::Copy },
+        Unknown { what: ObjectKind::Erasure },
+        Unknown { what: ObjectKind::Copy },
         Invalid { field: Field::Patients },
         Invalid { field: Field::Years },
     ]

@@ -4,9 +4,9 @@ use crate::erasure::{clinic_at, destroy, done, sweep};
 use crate::imports::{import, note};
 use crate::world::*;
 use plantao_domain::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::rows::{
-    HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, OPEN_TITLES_MAX, Purpose, Shortfall, SourceNotes,
+    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, OPEN_TITLES_MAX, Purpose, Shortfall, SourceNotes,
 };
 use plantao_domain::*;
 
@@ -65,7 +65,7 @@ fn importing() -> World {
 }
 
 fn waiting(world: &World) -> [Vec<HeldKey>; 2] {
-    [HeldShelf::Markers, HeldShelf::Records].map(|shelf| {
+    [HeldList::Markers, HeldList::Records].map(|shelf| {
         let items = rows::waiting_items(&world.rows, shelf, Some("antigo"), &[], 10).unwrap();
         items.into_iter().map(|item| item.key).collect()
     })
@@ -115,7 +115,7 @@ fn an_item_whose_patient_is_in_doubt_has_no_content() {
     }
     done(&mut world, [1, 2].map(|whom| holding(key(1, whom), HeldReason::Identity, None)));
     let approval = world.send(settle(key(1, 1), HeldVerdict::Approved));
-    assert_eq!(approval, rejected(Rejection::Unknown { what: What::Record }));
+    assert_eq!(approval, rejected(Rejection::Unknown { what: ObjectKind::Record }));
     done(&mut world, [settle(key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import(1)))]);
     assert_eq!(waiting(&world), [vec![key(1, 2)], vec![]]);
     assert_eq!(world.send(holding(key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));

@@ -7,7 +7,7 @@ use crate::released::{cbor, number};
 use crate::world::*;
 use plantao_domain::codec::{decode_envelope, encode_envelope, encode_outcome, encode_row};
 use plantao_domain::command::Tag;
-use plantao_domain::layout::{MemberChange, Standing};
+use plantao_domain::layout::{DesiredRole, MemberChange};
 use plantao_domain::lead::{LeadCause, LeadChange, LeadKind, Leadership};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::upgrade::Capability;
@@ -19,9 +19,9 @@ const LOGS: u64 = 16;
 const ENTRIES: usize = 2_000;
 
 /// SplitMix64: the same numbers on every machine.
-struct Chance(u64);
+struct SeededRng(u64);
 
-impl Chance {
+impl SeededRng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -44,13 +44,13 @@ impl Chance {
 }
 
 /// Generates a command of an operator or a node about the cluster itself or the directory.
-fn network_command(chance: &mut Chance, now: i64) -> Command {
+fn network_command(chance: &mut SeededRng, now: i64) -> Command {
     let node = NodeId(1 + chance.below(7));
     let other = NodeId(1 + chance.below(7));
     let content = sealed("content");
     let reason = chance.of(&["troca", "", " ", "a\u{7}"]).to_owned();
     let at = time(now + chance.of(&[-1, 1000, HOUR, 30 * HOUR, 800 * HOUR]));
-    let to = chance.of(&[Standing::Voter, Standing::Voter, Standing::Learner, Standing::Removed]);
+    let to = chance.of(&[DesiredRole::Voter, DesiredRole::Voter, DesiredRole::Learner, DesiredRole::Removed]);
     let changes = vec![MemberChange { node, to }; chance.below(3) as usize];
     let n = chance.below(12) as u8;
     let number = chance.below(6);
@@ -117,7 +117,7 @@ fn network_command(chance: &mut Chance, now: i64) -> Command {
 }
 
 /// Returns the envelope with one bit flipped, if the binaries that wrote the golden file would still decode it.
-fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
+fn flipped(chance: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
     let mut bytes = encode_envelope(envelope);
     let bit = 72 + chance.below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
@@ -129,13 +129,13 @@ fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
             !reads.iter().any(|read| is_new(read.object))
         }
         Command::ChangeMembers { changes, .. } | Command::StageLayout { changes, .. } => {
-            changes.iter().all(|change| change.to != Standing::Leaving)
+            changes.iter().all(|change| change.to != DesiredRole::Leaving)
         }
         _ => true,
     })
 }
 
-fn entry(chance: &mut Chance, world: &mut World, before: &[Envelope]) -> Envelope {
+fn entry(chance: &mut SeededRng, world: &mut World, before: &[Envelope]) -> Envelope {
     if !before.is_empty() && chance.is_one_in(12) {
         let again = chance.of(before);
         let content_tag = if chance.is_one_in(3) { tag(2) } else { again.content_tag };
@@ -166,7 +166,7 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
     );
     let (mut codes, mut done) = (BTreeSet::new(), BTreeSet::new());
     for log in 0..LOGS {
-        let mut chance = Chance(log);
+        let mut chance = SeededRng(log);
         let mut world = imaging();
         let mut digest = digest::CHAIN_START;
         let mut sent: Vec<Envelope> = Vec::new();

@@ -106,7 +106,7 @@ impl Network {
     }
 
     /// Takes the next step of a node that receives an upload, using the oldest receipt that it finds.
-    fn go_on(&mut self, node: usize, n: u8) {
+    fn advance(&mut self, node: usize, n: u8) {
         let of = PartOf { upload: upload(n), part: 0 };
         let id = NodeId(NODES[node].into());
         if rows::part(&self.world.rows, of).unwrap().is_none() {
@@ -143,7 +143,7 @@ impl Network {
                 self.next_upload += 1;
                 self.send(open_upload(n, n, 1));
             }
-            2..=9 => self.go_on(node, open),
+            2..=9 => self.advance(node, open),
             10 | 11 => self.store(node, open),
             12 | 13 if !self.receipts.is_empty() => {
                 let newest = self.receipts.len() - 1;

@@ -251,7 +251,7 @@ fn abandoned_upload_ends_when_its_lease_expires() {
     // The image's id is free for another try.
     done(&mut world, open_upload(4, 1, 1));
     assert_eq!(world.send(renew(1, 10_000)), rejected(Rejection::UploadClosed));
-    assert_eq!(world.send(renew(2, 10_000)), rejected(Rejection::Unknown { what: outcome::What::Upload }));
+    assert_eq!(world.send(renew(2, 10_000)), rejected(Rejection::Unknown { what: outcome::ObjectKind::Upload }));
     // An expired lease may be renewed until the upload is ended, but not beyond seven days in all.
     world.now += 4_000_000;
     done(&mut world, renew(3, LEASE_MS_MAX));
@@ -335,7 +335,7 @@ fn restarted_tombstone_keeps_its_patient() {
 }
 
 #[test]
-fn copies_move_with_the_placement() {
+fn expected_copies_follow_a_change_of_placement() {
     let mut world = imaging();
     bring(&mut world, 1, 1, &[1, 2, 4]);
     let place =
@@ -407,7 +407,7 @@ fn a_revoked_consent_blocks_reading_until_there_is_another() {
 }
 
 #[test]
-fn senders_open_and_commit_and_nodes_do_the_rest() {
+fn clients_may_open_and_commit_uploads_and_only_nodes_send_other_image_commands() {
     let mut world = imaging();
     let denied = rejected(Rejection::Denied);
     let (clinician, other, program) =

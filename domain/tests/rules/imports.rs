@@ -7,10 +7,10 @@ use plantao_domain::agenda::{Block, BlockTime, Overlap, PutAppointment, Slot, bl
 use plantao_domain::command::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::imports::{
-    BeginUndo, Deed, Fate, Left, NoteImport, NoteLabel, Subject, Undo, WithdrawPatient, current_subject, named,
-    standing,
+    BeginUndo, ImportAction, KeepReason, NoteImport, NoteLabel, Subject, Undo, UndoAction, WithdrawPatient,
+    current_subject, named, version_and_mark,
 };
-use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::outcome::{Field, ObjectKind, Resource};
 use plantao_domain::patients::Merge;
 use plantao_domain::rows::{AgendaFilter, AgendaOwner};
 use plantao_domain::*;
@@ -98,17 +98,19 @@ fn importing() -> World {
     world
 }
 
-/// Returns the command that a node would send to carry out this `Fate`.
-fn command_for(world: &World, fate: Fate) -> Option<Command> {
+/// Returns the command that a node would send to carry out this `UndoAction`.
+fn command_for(world: &World, fate: UndoAction) -> Option<Command> {
     Some(match fate {
-        Fate::Void | Fate::Leave(_) | Fate::AbandonUpload(_) => return None,
-        Fate::WithdrawFile(image) => Command::WithdrawFile(images::Withdraw { image, reason: Some(sealed("why")) }),
-        Fate::ReturnBookings { unit, items } => {
+        UndoAction::Void | UndoAction::Leave(_) | UndoAction::AbandonUpload(_) => return None,
+        UndoAction::WithdrawFile(image) => {
+            Command::WithdrawFile(images::Withdraw { image, reason: Some(sealed("why")) })
+        }
+        UndoAction::ReturnBookings { unit, items } => {
             Command::ReturnAppointments { restore: restore(1), unit, reason: sealed("why"), at: time(START), items }
         }
-        Fate::Block(blocking) => Command::BlockTime(blocking),
-        Fate::WithdrawRecord { id, seen } => withdraw_record(id, seen, false),
-        Fate::RestoreRecord { id, seen, to, .. } => {
+        UndoAction::Block(blocking) => Command::BlockTime(blocking),
+        UndoAction::WithdrawRecord { id, seen } => withdraw_record(id, seen, false),
+        UndoAction::RestoreRecord { id, seen, to, .. } => {
             let is_withdrawn =
                 |version| rows::record_version(&world.rows, id, version).unwrap().unwrap().withdrawn_in.is_some();
             if is_withdrawn(seen) == is_withdrawn(to) {
@@ -123,10 +125,10 @@ fn command_for(world: &World, fate: Fate) -> Option<Command> {
                 withdraw_record(id, seen, is_withdrawn(seen))
             }
         }
-        Fate::RevokeConsent { id, seen } => revoke(id, seen),
-        Fate::Separate(merge) => Command::MergePatients(merge),
-        Fate::WithdrawPatient(id) => Command::WithdrawPatient(WithdrawPatient(id)),
-        Fate::RestorePatient { id, seen, to } => {
+        UndoAction::RevokeConsent { id, seen } => revoke(id, seen),
+        UndoAction::Separate(merge) => Command::MergePatients(merge),
+        UndoAction::WithdrawPatient(id) => Command::WithdrawPatient(WithdrawPatient(id)),
+        UndoAction::RestorePatient { id, seen, to } => {
             amend_patient(id, seen, rows::patient_version(&world.rows, id, to).unwrap().unwrap().tokens)
         }
     })
@@ -134,7 +136,7 @@ fn command_for(world: &World, fate: Fate) -> Option<Command> {
 
 /// Undoes an import, asserts that the result matches the dry run, and returns the objects that stay.
 #[track_caller]
-fn undo(world: &mut World, n: u8) -> Vec<(Subject, Left)> {
+fn undo(world: &mut World, n: u8) -> Vec<(Subject, KeepReason)> {
     let [foreseen, stays] = foresee_and_undo(world, n);
     assert_eq!(stays, foreseen, "the dry run foresees it");
     stays
@@ -142,11 +144,11 @@ fn undo(world: &mut World, n: u8) -> Vec<(Subject, Left)> {
 
 /// Returns the objects that stay according to the dry run, and those that really stay.
 #[track_caller]
-fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, Left)>; 2] {
+fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, KeepReason)>; 2] {
     let import = import(n);
     let fate = |world: &World, item| Undo { view: &world.rows, import, may: &|_, _, _| true }.fate(item).unwrap();
-    let left = |item: &rows::ImportItem, fate: &Fate| match fate {
-        Fate::Leave(why) => Some((item.subject, *why)),
+    let left = |item: &rows::ImportItem, fate: &UndoAction| match fate {
+        UndoAction::Leave(why) => Some((item.subject, *why)),
         _ => None,
     };
     let items = rows::import_items(&world.rows, import, None, 1_000).unwrap();
@@ -160,12 +162,12 @@ fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, Left)>; 2] {
         let fate = fate(world, item);
         stays.extend(left(item, &fate));
         let command = match fate {
-            Fate::AbandonUpload(upload) => Some(Command::AbandonUpload { upload }),
-            fate => command_for(world, fate).map(|command| command.for_import(import, Deed::Undo)),
+            UndoAction::AbandonUpload(upload) => Some(Command::AbandonUpload { upload }),
+            fate => command_for(world, fate).map(|command| command.for_import(import, ImportAction::Undo)),
         };
         match command.map(|command| world.send(command)) {
             None | Some(Outcome::Confirmed { changed: true, .. }) => {}
-            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, Left::Taken)),
+            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, KeepReason::Taken)),
             Some(outcome) => panic!("{item:?}: {outcome:?}"),
         }
     }
@@ -173,7 +175,7 @@ fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, Left)>; 2] {
 }
 
 fn is_changed_by_staff(world: &World, subject: Subject) -> bool {
-    standing(&world.rows, subject).unwrap().is_changed_by_staff()
+    version_and_mark(&world.rows, subject).unwrap().is_changed_by_staff()
 }
 
 fn slot_of(world: &World, n: u8) -> (Slot, AppointmentState) {
@@ -194,12 +196,12 @@ pub(crate) fn samples() -> Vec<Command> {
         within(1, register_patient(8, 1, vec![])),
         within(1, merge(8, 1)),
         within(1, open_upload(1, 1, 1)),
-        revoke(consent(2), 1).for_import(import(1), Deed::Retract),
+        revoke(consent(2), 1).for_import(import(1), ImportAction::Retract),
         Command::NoteObjection(NoteObjection { patient: patient(3), unit: unit(1) }),
         Command::NoteImport(finished),
         Command::BeginUndo(BeginUndo(import(1))),
         Command::WithdrawPatient(WithdrawPatient(patient(9))),
-        Command::WithdrawPatient(WithdrawPatient(patient(9))).for_import(import(1), Deed::Undo),
+        Command::WithdrawPatient(WithdrawPatient(patient(9))).for_import(import(1), ImportAction::Undo),
         Command::NoteImport(note(2)),
         noting_label(2, 7, 1),
     ]
@@ -216,7 +218,7 @@ fn label_remembers_its_patients_until_the_import_is_undone() {
     assert_eq!(world.send(noting_label(4, 1, 2)), rejected(Rejection::ImportClosed));
     assert_eq!(world.send_as(signed_in(2, Role::Reception), noting_label(1, 1, 2)), rejected(Rejection::Denied));
     assert_eq!(world.send(noting_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
-    assert_eq!(world.send(noting_label(1, 1, 9)), rejected(Rejection::Unknown { what: What::Patient }));
+    assert_eq!(world.send(noting_label(1, 1, 9)), rejected(Rejection::Unknown { what: ObjectKind::Patient }));
     done(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
     done(&mut world, [noting_label(1, 1, 2), noting_label(1, 3, 8), noting_label(1, 7, 2)]);
     assert_eq!([1, 3, 7].map(|label| is_shared(&world, label)), [true, false, false]);
@@ -275,8 +277,8 @@ fn import_commands_are_refused_outside_an_import_and_wrappers_do_not_nest() {
     let invalid = rejected(Rejection::Invalid { field: Field::Kind });
     assert_eq!(world.send(put(1, 0, 1, Booked)), invalid);
     assert_eq!(world.send(Command::WithdrawPatient(WithdrawPatient(patient(4)))), invalid);
-    assert_eq!(world.send(add_record(1, 1, 1).for_import(import(1), Deed::Retract)), invalid);
-    let nested = world.envelope(within(1, add_record(1, 1, 1)).for_import(import(1), Deed::Write));
+    assert_eq!(world.send(add_record(1, 1, 1).for_import(import(1), ImportAction::Retract)), invalid);
+    let nested = world.envelope(within(1, add_record(1, 1, 1)).for_import(import(1), ImportAction::Write));
     assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
     let too_early = World::newest().send(Command::NoteImport(note(1)));
     assert_eq!(too_early, rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
@@ -290,9 +292,9 @@ fn work_of_the_staff_stays_known_through_a_withdrawal_and_its_undo() {
     done(&mut world, [amend_record(1, 1), within(2, withdraw_record(record(1), 2, false))]);
     assert!(is_changed_by_staff(&world, subject));
     assert_eq!(undo(&mut world, 2), []);
-    let now = standing(&world.rows, subject).unwrap();
+    let now = version_and_mark(&world.rows, subject).unwrap();
     assert_eq!((now.version, now.imported_version(), now.is_changed_by_staff()), (4, 1, true));
-    assert_eq!(undo(&mut world, 1), [(subject, Left::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subject, KeepReason::Changed)]);
 }
 
 #[test]
@@ -301,7 +303,7 @@ fn an_undo_never_reaches_past_work_of_the_staff_that_lies_between_two_imports() 
     done(&mut world, [add_record(1, 1, 1), amend_record(1, 1), within(1, withdraw_record(record(1), 2, false))]);
     done(&mut world, [amend_record(1, 3), within(2, withdraw_record(record(1), 4, true))]);
     assert_eq!(undo(&mut world, 2), []);
-    assert_eq!(undo(&mut world, 1), [(Subject::Record(record(1)), Left::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(Subject::Record(record(1)), KeepReason::Changed)]);
 }
 
 #[test]
@@ -313,7 +315,7 @@ fn imported_booking_may_have_any_state_and_needs_a_free_slot_only_to_hold_it() {
     assert_eq!(world.send(within(2, put(1, 0, 1, Closed))), confirmed(1, false));
     assert_eq!(world.send(within(2, put(1, 7, 2, Closed))), rejected(Rejection::StaleVersion { current: 1 }));
     let of_another = PutAppointment { patient: patient(2), ..putting(1, 1, at(1), Closed) };
-    let exists = rejected(Rejection::Exists { what: What::Appointment });
+    let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
     assert_eq!(world.send(within(2, Command::PutAppointment(of_another))), exists);
 
     let (program, denied) = (who(Role::Integration, None), rejected(Rejection::Denied));
@@ -354,7 +356,7 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
     assert_eq!(blocks(view, Resource::Room(room(1)), hours(0, 9)).unwrap(), []);
     for subject in [Subject::Patient(patient(9)), Subject::Record(record(1)), Subject::Booking(appointment(1))] {
         let next = current_subject(view, subject).unwrap();
-        assert_eq!((next == subject, standing(view, next).unwrap().version), (false, 0));
+        assert_eq!((next == subject, version_and_mark(view, next).unwrap().version), (false, 0));
     }
     for work in
         [add_record(2, 9, 1), book(2, 9, at(3), Overlap::Refuse), withdraw_record(record(1), 2, true), merge(9, 1)]
@@ -374,10 +376,10 @@ fn later_changes_by_an_import_or_the_staff_stay_until_they_are_undone() {
     done(&mut world, [within(2, amend_record(1, 1)), within(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
     let [record, eight, nine] =
         [Subject::Record(record(1)), Subject::Patient(patient(8)), Subject::Patient(patient(9))];
-    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, Left::Changed)));
-    assert_eq!(undo(&mut world, 2), [(Subject::Consent(consent(1)), Left::Revoked)]);
+    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, KeepReason::Changed)));
+    assert_eq!(undo(&mut world, 2), [(Subject::Consent(consent(1)), KeepReason::Revoked)]);
     assert!(!is_changed_by_staff(&world, record));
-    assert_eq!(undo(&mut world, 1), [(eight, Left::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(eight, KeepReason::Changed)]);
 }
 
 #[test]
@@ -390,7 +392,7 @@ fn undo_restores_swapped_slots_and_a_cpf_unless_they_were_taken() {
     done(&mut world, [within(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
     done(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
     let taken = [Subject::Booking(appointment(3)), Subject::Patient(patient(2))];
-    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, Left::Taken)));
+    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, KeepReason::Taken)));
     assert_eq!([1, 2, 3].map(|n| slot_of(&world, n)), [1, 2, 7].map(|hour| (at(hour), Booked)));
     assert_eq!(rows::patients_by_token(&world.rows, &tag(1), None, 9).unwrap()[0].0, patient(1));
     assert!(!is_changed_by_staff(&world, Subject::Booking(appointment(1))), "the next import applies again");
@@ -402,10 +404,10 @@ fn a_retraction_frees_an_id_and_its_undo_takes_it_again() {
     let subjects = [Subject::Record(record(1)), Subject::Block(appointment(90))];
     done(&mut world, [within(1, add_record(1, 1, 1)), within(1, block(5, false))]);
     let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
-    done(&mut world, retractions.clone().map(|command| command.for_import(import(2), Deed::Retract)));
+    done(&mut world, retractions.clone().map(|command| command.for_import(import(2), ImportAction::Retract)));
     for (subject, again) in subjects.into_iter().zip(retractions) {
         assert_ne!(current_subject(&world.rows, subject).unwrap(), subject);
-        assert_eq!(world.send(again.for_import(import(2), Deed::Retract)), confirmed(2, false));
+        assert_eq!(world.send(again.for_import(import(2), ImportAction::Retract)), confirmed(2, false));
     }
     assert_eq!(undo(&mut world, 2), []);
     for subject in subjects {
@@ -413,7 +415,7 @@ fn a_retraction_frees_an_id_and_its_undo_takes_it_again() {
         assert!(!is_changed_by_staff(&world, subject));
     }
     done(&mut world, [block(6, false)]);
-    assert_eq!(undo(&mut world, 1), [(subjects[1], Left::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subjects[1], KeepReason::Changed)]);
 }
 
 #[test]
@@ -437,7 +439,7 @@ fn updates_on_three_days_in_a_row_make_a_source_regular_until_somebody_ends_that
 }
 
 #[test]
-fn a_full_table_of_sources_forgets_none_that_is_expected() {
+fn full_source_table_never_evicts_a_regular_source() {
     let mut world = network();
     let mut send = |n: usize, every_ms| {
         let import = ImportId::from_bytes(*request(n as u64).as_bytes());
@@ -452,7 +454,7 @@ fn a_full_table_of_sources_forgets_none_that_is_expected() {
 
 /// Generates a write to one of a few objects, with that object's current version.
 fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
-    let version = |subject| standing(&world.rows, subject).unwrap().version;
+    let version = |subject| version_and_mark(&world.rows, subject).unwrap().version;
     let (n, new) = (1 + n % 4, 5 + n % 3);
     match kind % 9 {
         0..=2 => {
@@ -501,7 +503,7 @@ proptest! {
         let mut world = after_writes(writes);
         for n in order {
             let [foreseen, mut stays] = foresee_and_undo(&mut world, n);
-            stays.retain(|left| left.1 != Left::Taken || foreseen.contains(left));
+            stays.retain(|left| left.1 != KeepReason::Taken || foreseen.contains(left));
             prop_assert_eq!(stays, foreseen);
         }
     }

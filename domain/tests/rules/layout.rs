@@ -5,14 +5,14 @@ use crate::world::*;
 use plantao_domain::cluster::NODES_MAX;
 use plantao_domain::codec::*;
 use plantao_domain::command::Tag;
-use plantao_domain::layout::{LayoutRow, MemberChange, ReleaseMember, Standing, StandingRow, standings};
-use plantao_domain::outcome::What;
+use plantao_domain::layout::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, ReleaseMember, standings};
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, prefix};
 use plantao_domain::*;
 
 const NOW: &str = "troca de disco";
 
-fn to(node: u64, to: Standing) -> MemberChange {
+fn to(node: u64, to: DesiredRole) -> MemberChange {
     MemberChange { node: NodeId(node), to }
 }
 
@@ -52,25 +52,25 @@ pub(crate) fn network(voters: u8) -> World {
     world
 }
 
-fn now(world: &World) -> Vec<Standing> {
+fn now(world: &World) -> Vec<DesiredRole> {
     standings(&world.rows).unwrap().into_values().collect()
 }
 
-use Standing::{Learner as L, Removed as R, Voter as V};
+use DesiredRole::{Learner as L, Removed as R, Voter as V};
 
 #[test]
-fn decided_standings_apply_and_a_removal_is_final() {
+fn desired_roles_apply_and_a_removal_is_final() {
     let mut world = network(3);
     assert_eq!(now(&world), [V, V, V, L]);
     assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, true));
     assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, false));
     assert_eq!(world.send(change(&[to(1, L)], 0)), confirmed(2, true));
     assert_eq!(now(&world), [L, V, V, V]);
-    let row = rows::standing(&world.rows, NodeId(1)).unwrap().unwrap();
+    let row = rows::desired_role(&world.rows, NodeId(1)).unwrap().unwrap();
     assert_eq!((row.standing, row.reason.as_str(), row.replaces), (L, NOW, None));
     assert_eq!(world.send(change(&[to(1, R)], 0)), confirmed(3, true));
     assert_eq!(world.send(change(&[to(1, V)], 0)), rejected(Rejection::NodeRemoved));
-    assert_eq!(world.send(change(&[to(9, V)], 0)), rejected(Rejection::Unknown { what: What::Node }));
+    assert_eq!(world.send(change(&[to(9, V)], 0)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
     let few = rejected(Rejection::TooFewVoters { voters: 2 });
     assert_eq!(world.send(change(&[to(2, L)], 0)), few);
     assert_eq!(world.send(allow(&[to(2, L)])), confirmed(4, true));
@@ -113,7 +113,7 @@ fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retir
     assert_eq!(world.send(redeem(7)), rejected(Rejection::TokenRefused), "the later token is the one");
     assert!(matches!(world.send(redeem(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
     assert_eq!(now(&world), [V, V, V, L, L], "a learner until it has caught up");
-    assert_eq!(rows::standing(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
+    assert_eq!(rows::desired_role(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
     assert_eq!(world.send(replace(9, 2)), rejected(Rejection::ReplacementUnderWay));
     let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false };
     assert_eq!(world.send_as(who(Role::Operator, None), succeed.clone()), rejected(Rejection::Denied));
@@ -168,7 +168,7 @@ pub(crate) fn refusals() -> Vec<Rejection> {
 /// Node 4 of a cluster at level 8 leaves.
 pub(crate) fn departure() -> (World, Vec<Command>) {
     let release = ReleaseMember { node: NodeId(4), version: 1, received: rows::Amount::default() };
-    (with_stores(World::begun_at(8)), vec![change(&[to(4, Standing::Leaving)], 0), Command::ReleaseMember(release)])
+    (with_stores(World::begun_at(8)), vec![change(&[to(4, DesiredRole::Leaving)], 0), Command::ReleaseMember(release)])
 }
 
 #[test]
@@ -176,7 +176,7 @@ fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() 
     let (mut world, _) = departure();
     let release = |world: &World| Command::ReleaseMember(ReleaseMember::of(&world.rows, NodeId(4)).unwrap());
     assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
-    assert_eq!(world.send(change(&[to(4, Standing::Leaving)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
     assert_eq!(Vec::from_iter(images::Holders::staying(&world.rows).unwrap().0.into_keys()), [1, 2, 3].map(NodeId));
 
@@ -192,14 +192,14 @@ fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() 
 
 #[test]
 fn a_replaced_member_is_leaving_from_level_8_on_and_removed_below() {
-    for (level, exit) in [(7, R), (8, Standing::Leaving)] {
+    for (level, exit) in [(7, R), (8, DesiredRole::Leaving)] {
         let mut world = with_stores(World::begun_at(level));
         world.send(Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
         assert_eq!(now(&world)[1], exit);
     }
     let mut world = with_stores(World::begun_at(7));
     let too_low = Rejection::LevelTooLow { needs: 8, level: 7 };
-    assert_eq!(world.send(change(&[to(4, Standing::Leaving)], 0)), rejected(too_low));
+    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), rejected(too_low));
 }
 
 pub(crate) fn samples() -> Vec<Command> {
@@ -221,8 +221,8 @@ fn membership_commands_decode_strictly_and_match_the_golden_file() {
     }
     let ours = [prefix::STANDING, prefix::LAYOUT, prefix::JOIN_TOKEN];
     print_rows(&mut text, &world, |first| ours.contains(&first));
-    for (_, row) in rows::standings(&world.rows, 9).unwrap() {
-        assert_total(&encode_row(&row), &row, decode_row::<StandingRow>);
+    for (_, row) in rows::desired_roles(&world.rows, 9).unwrap() {
+        assert_total(&encode_row(&row), &row, decode_row::<DesiredRoleRow>);
     }
     let layout = rows::layout(&world.rows).unwrap();
     assert_total(&encode_row(&layout), &layout, decode_row::<LayoutRow>);

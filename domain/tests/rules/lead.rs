@@ -6,7 +6,7 @@ use plantao_domain::bounds::REASON_BYTES_MAX;
 use plantao_domain::lead::{
     HISTORY_MAX, LeadCause, LeadChange, LeadKind, Leadership, PAUSE_MS_MAX, SCHEDULE_MS_MAX, SCHEDULE_WINDOW_MS,
 };
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::rows;
 use plantao_domain::*;
 
@@ -23,17 +23,17 @@ fn with_two_more(mut world: World, level: Option<u32>) -> World {
     world
 }
 
-fn told(term: u64, from: u64, to: u64, kind: LeadKind, cause: LeadCause) -> Leadership {
+fn leader_change(term: u64, from: u64, to: u64, kind: LeadKind, cause: LeadCause) -> Leadership {
     let (from, to) = (Some(NodeId(from)), NodeId(to));
     Leadership { term, from, to, kind, cause, detected_ms: Some(1_600), gap_ms: Some(2_900) }
 }
 
 fn note(term: u64, from: u64, to: u64) -> Command {
-    Command::NoteLeadership(told(term, from, to, LeadKind::Automatic, LeadCause::Silence))
+    Command::NoteLeadership(leader_change(term, from, to, LeadKind::Automatic, LeadCause::Silence))
 }
 
 fn planned(term: u64, from: u64, to: u64) -> Command {
-    let leadership = told(term, from, to, LeadKind::Planned, LeadCause::HandedOver);
+    let leadership = leader_change(term, from, to, LeadKind::Planned, LeadCause::HandedOver);
     Command::NoteLeadership(Leadership { detected_ms: None, ..leadership })
 }
 
@@ -128,7 +128,7 @@ fn one_node_at_a_time_is_under_maintenance_and_is_drained_until_it_ends() {
     assert_eq!(world.send(set(LeadChange::Undrain { node: NodeId(3) })), confirmed(0, true));
     assert_eq!(world.send(maintain(2, 9)), confirmed(0, true));
 
-    let changes = vec![layout::MemberChange { node, to: layout::Standing::Removed }];
+    let changes = vec![layout::MemberChange { node, to: layout::DesiredRole::Removed }];
     let removal = Command::ChangeMembers { changes, version: 0, reason: "obra".into(), allow_fewer_voters: true };
     assert!(matches!(world.send(removal), Outcome::Confirmed { changed: true, .. }));
     assert_eq!(world.send(maintain(3, 9)), confirmed(0, true), "a removed node holds up nobody");
@@ -154,7 +154,7 @@ fn each_term_has_one_row_whatever_its_leader_repeats() {
 }
 
 #[test]
-fn only_the_newest_changes_are_kept() {
+fn only_the_newest_leader_changes_are_kept() {
     let mut world = two_nodes();
     let max = HISTORY_MAX as u64;
     for term in 0..max {
@@ -193,7 +193,7 @@ fn handover_reason_is_recorded_only_for_the_change_that_it_announced() {
 }
 
 #[test]
-fn the_trail_has_who_asked_for_a_handover() {
+fn audit_trail_records_who_requested_a_handover() {
     let mut world = two_nodes();
     let envelope = world.envelope(begin(2, 1, LeadCause::Switchover));
     let [entry] = &world.apply(&envelope).audit[..] else { panic!("one entry") };
@@ -205,7 +205,7 @@ fn the_trail_has_who_asked_for_a_handover() {
 #[test]
 fn handover_to_a_drained_or_unknown_node_is_refused() {
     let mut world = two_nodes();
-    let unknown = rejected(Rejection::Unknown { what: What::Node });
+    let unknown = rejected(Rejection::Unknown { what: ObjectKind::Node });
     let at = time(START + 5 * HOUR);
     for command in [
         begin(9, 1, LeadCause::Switchover),
@@ -280,7 +280,7 @@ fn a_scheduled_switchover_happens_once() {
 }
 
 #[test]
-fn reasons_are_short_and_plain() {
+fn handover_reasons_are_limited_in_length_and_characters() {
     let mut world = two_nodes();
     let with = |reason: &str| Command::BeginHandover {
         to: NodeId(2),

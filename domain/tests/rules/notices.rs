@@ -130,9 +130,9 @@ fn twenty_flaps_in_an_hour_cost_three_messages_at_most() {
             let began = second.min(3_599) / 180 * 180;
             let Interval { start, end } = seconds(began, began + down);
             let turn = if second < began + down {
-                Turn::Trouble { title: "", since: start }
+                TopicState::Trouble { title: "", since: start }
             } else {
-                Turn::Calm { since: end }
+                TopicState::Calm { since: end }
             };
             if let Some(next) = Incident::next("x", last.as_ref(), turn, seconds(0, second).end, 45_000) {
                 last = Some(next);

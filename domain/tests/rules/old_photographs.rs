@@ -4,7 +4,7 @@ use crate::documents::network;
 use crate::world::*;
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::images::{MediaType, gc_epoch, read_block};
-use plantao_domain::imports::{BeginUndo, Deed, NoteImport};
+use plantao_domain::imports::{BeginUndo, ImportAction, NoteImport};
 use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 
@@ -133,7 +133,7 @@ fn consent_revoked_by_an_undo_does_not_count_as_the_patients_refusal() {
     world.now = START + 2_000 * HOUR;
     done(&mut world, grant(9, 1, 1).within(Some(LATER_IMPORT)));
     done(&mut world, Command::BeginUndo(BeginUndo(LATER_IMPORT)));
-    done(&mut world, revoke(9).for_import(LATER_IMPORT, Deed::Undo));
+    done(&mut world, revoke(9).for_import(LATER_IMPORT, ImportAction::Undo));
     assert!(!is_closed(&world));
     done(&mut world, open(2).within(Some(IMPORT)));
 }

@@ -3,7 +3,9 @@
 use crate::erasure::{clinic_at, done};
 use crate::imports::{import, note};
 use crate::world::*;
-use plantao_domain::imports::{BeginUndo, Deed, NoteErasedLabel, NoteOrigin, Origin, Subject, bearer, named, standing};
+use plantao_domain::imports::{
+    BeginUndo, ImportAction, NoteErasedLabel, NoteOrigin, Origin, Subject, bearer, named, version_and_mark,
+};
 use plantao_domain::privacy::Release;
 use plantao_domain::*;
 
@@ -26,7 +28,7 @@ fn origin(whom: u8, label: u8) -> Command {
 pub(crate) fn samples() -> Vec<Command> {
     vec![
         Command::NoteImport(note(1)),
-        register_patient(20, 1, vec![tag(20)]).for_import(import(1), Deed::Write),
+        register_patient(20, 1, vec![tag(20)]).for_import(import(1), ImportAction::Write),
         origin(20, 21),
         Command::NoteErasedLabel(NoteErasedLabel { import: import(1), label: patient(22) }),
     ]
@@ -38,7 +40,7 @@ fn a_label_leads_to_the_patient_whom_the_caller_has_just_imported_and_to_nobody_
     done(&mut world, samples());
     world.send(origin(1, 23));
     assert_eq!([21, 23].map(|label| bearer(&world.rows, patient(label)).unwrap()), [patient(20), patient(23)]);
-    let now = standing(&world.rows, Subject::Patient(patient(20))).unwrap();
+    let now = version_and_mark(&world.rows, Subject::Patient(patient(20))).unwrap();
     assert!(now.is_changed_by_staff() && now.mark.source(&world.rows).unwrap().unwrap() == "primeiro");
 }
 

@@ -5,7 +5,7 @@ use crate::world::*;
 use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::{Object, ReadNote};
 use plantao_domain::oversight::*;
-use plantao_domain::privacy::Holder;
+use plantao_domain::privacy::KeyHolder;
 use plantao_domain::{
     Actor, ActorId, ClusterTime, Command, Interval, MatterId, NodeId, Rejection, Role, cluster, rows,
 };
@@ -24,7 +24,7 @@ fn open_copy(n: u8, clinician: ActorId) -> Command {
 }
 
 pub(crate) fn raise(n: u8, who: u8, at: i64) -> Command {
-    let found = Use { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
+    let found = UnusualUse { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
     let alert = Some(Alert { id: matter_id(n), found, mail: ("assunto".into(), "texto".into()) });
     Command::NoteUse(NoteUse { from: 7, peaks: vec![Peak { program: actor(1), day: 100, charts: 9 }], alert })
 }
@@ -39,11 +39,11 @@ fn entry(n: u8, step: Step) -> Command {
 }
 
 fn lost() -> Step {
-    Step::Scope(Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: true }, Affected::default())
+    Step::Scope(Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: true }, AffectedCounts::default())
 }
 
 fn declare(country: &str) -> Command {
-    Command::DeclareCountry(DeclareCountry(Holder::Node(NodeId(1)), country.into()))
+    Command::DeclareCountry(DeclareCountry(KeyHolder::Node(NodeId(1)), country.into()))
 }
 
 fn allow(country: &str, basis: &str) -> Command {
@@ -63,7 +63,7 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::ReviewAlert(ReviewAlert(1, sealed("mutirão"))),
         open_incident(3, Some(1)),
         entry(4, Step::Note(Phase::Containment)),
-        entry(5, Step::Scope(Scope::Actors { ids: vec![person(9)], period }, Affected::default())),
+        entry(5, Step::Scope(Scope::Actors { ids: vec![person(9)], period }, AffectedCounts::default())),
         entry(6, lost()),
         entry(7, Step::Known(time(START))),
         entry(8, Step::Decide(Decision::NoNotice)),
@@ -104,7 +104,7 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     let mut world = clinic();
     // The next leader finds the first use again. A unit that was cut off reports the third use late.
     done(&mut world, [raise(1, 2, START), raise(2, 2, START + 60_000), raise(3, 2, START - DAY), raise(4, 9, START)]);
-    assert_eq!(watch(&world.rows).unwrap(), Watch { from: 7, waiting: 3 });
+    assert_eq!(watch(&world.rows).unwrap(), AlertScan { from: 7, waiting: 3 });
     let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
     assert_eq!(world.send_as(officer(), review.clone()), rejected(Rejection::NeedsSecondPerson));
     assert_eq!(world.send_as(officer(), open_incident(5, Some(1))), confirmed(1, true));
@@ -151,11 +151,14 @@ fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
 fn wider_incident_scope_requires_a_new_notice_to_patients() {
     let scope = |ids: &[u8], until, patients| {
         let scope = Scope::Actors { ids: ids.iter().map(|n| actor(*n)).collect(), period: hours(0, until) };
-        Step::Scope(scope, Affected { patients, ..Affected::default() })
+        Step::Scope(scope, AffectedCounts { patients, ..AffectedCounts::default() })
     };
     let misused = || scope(&[1, 2], 5, 9);
     let locked = || {
-        Step::Scope(Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: false }, Affected::default())
+        Step::Scope(
+            Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: false },
+            AffectedCounts::default(),
+        )
     };
     for (first, next, is_owed) in [
         (misused(), misused(), false),
@@ -204,7 +207,7 @@ fn the_first_scope_reopens_earlier_notices_and_a_closed_file_takes_its_declarati
         &mut world,
         [open_incident(1, None), entry(2, Step::Decide(AuthorityTold)), entry(3, Step::Decide(PatientsTold))],
     );
-    done(&mut world, [entry(4, Step::Scope(scope, Affected { patients: 9, ..Affected::default() }))]);
+    done(&mut world, [entry(4, Step::Scope(scope, AffectedCounts { patients: 9, ..AffectedCounts::default() }))]);
     assert!(row(&world).owes_notices());
     assert_eq!(world.send(entry(5, Step::Decide(DeclarationSent))), rejected(Rejection::NotThisStep));
     let told = Step::Decided(PatientsTold, time(START - DAY));

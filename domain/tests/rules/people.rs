@@ -2,7 +2,7 @@
 
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
-use plantao_domain::command::{AppointmentState, Tag, Through};
+use plantao_domain::command::{AppointmentState, Tag, ViaProgram};
 use plantao_domain::outcome::Resource;
 use plantao_domain::people::*;
 use plantao_domain::*;
@@ -61,7 +61,7 @@ pub(crate) fn samples() -> Vec<Command> {
 fn only_staff_of_the_managers_units_and_the_first_manager_need_no_second_person() {
     let (mut world, manager, operator, node) =
         (World::newest(), signed_in(1, Role::Manager), who(Role::Operator, None), who(Role::Node, None));
-    let asserted = Actor { through: Some(Through { program: person(0), is_asserted: true }), ..manager };
+    let asserted = Actor { through: Some(ViaProgram { program: person(0), is_asserted: true }), ..manager };
     let table = [
         (operator, invite(1, Role::Manager, &[1]), 0),
         (node, enrol(1), 0),

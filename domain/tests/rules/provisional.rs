@@ -5,8 +5,8 @@ use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::people::{Authenticate, BreakGlass, Change, Factor, Invite, Manage, Step};
-use plantao_domain::provisional::{Held, NoteDelivery, Origin, Resolve, STEPS_MAX, ServeUnit, Topic, Verdict};
-use plantao_domain::rows::{Fate, KeyOwner};
+use plantao_domain::provisional::{HeldRequest, NoteDelivery, Origin, Resolve, STEPS_MAX, ServeUnit, Topic, Verdict};
+use plantao_domain::rows::{DeliveryState, KeyOwner};
 use plantao_domain::*;
 
 pub(crate) const REFUSALS: [Rejection; 3] = [Rejection::NeedsApproval, Rejection::Delivered, Rejection::PendingChanged];
@@ -30,7 +30,7 @@ fn noted(n: u64, verdict: Verdict) -> Command {
 }
 
 fn held(topic: Topic, code: u32, joins: Option<u64>) -> Verdict {
-    Verdict::Held(Box::new(Held {
+    Verdict::Held(Box::new(HeldRequest {
         topic,
         code,
         author: who(Role::Reception, Some(1)),
@@ -50,7 +50,7 @@ fn booking() -> Command {
     book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse)
 }
 
-fn fate(world: &World, n: u64) -> Option<Fate> {
+fn fate(world: &World, n: u64) -> Option<DeliveryState> {
     rows::request_result(&world.rows, id_of(n)).unwrap().map(|row| row.fate)
 }
 
@@ -92,14 +92,14 @@ fn a_request_is_delivered_once_also_long_after_its_answer_is_forgotten() {
     world.send(add_record(1, 1, 1));
     let envelope = world.envelope(deliver(1, amend(1)));
     let applied = world.apply(&envelope);
-    assert_eq!((applied.outcome, fate(&world, 1)), (confirmed(2, true), Some(Fate::Confirmed { version: 2 })));
+    assert_eq!((applied.outcome, fate(&world, 1)), (confirmed(2, true), Some(DeliveryState::Confirmed { version: 2 })));
     assert_eq!(applied.audit[0].made_at, Some(time(MADE_AT)));
     assert_eq!(rows::record_version(&world.rows, record(1), 2).unwrap().unwrap().made_at, Some(time(MADE_AT)));
 
     world.now += 400 * 24 * HOUR;
     assert_eq!(world.send(deliver(1, amend(2))), rejected(Rejection::Delivered));
     world.send(noted(1, held(Topic::Chart, 1203, None)));
-    assert_eq!((fate(&world, 1), items(&world)), (Some(Fate::Confirmed { version: 2 }), vec![]));
+    assert_eq!((fate(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 2 }), vec![]));
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     let merge = patients::Merge { duplicate: patient(9), main: patient(1), undo: false };
     assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0, true));
     world.send_as(who(Role::Manager, Some(1)), resolve(1, 1, false));
-    assert_eq!((fate(&world, 1), items(&world)), (Some(Fate::Confirmed { version: 1 }), vec![]));
+    assert_eq!((fate(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 1 }), vec![]));
 }
 
 #[test]
@@ -171,7 +171,7 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     }
     let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
     assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
-    assert_eq!((fate(&world, 3), items(&world)), (Some(Fate::Refused { code: 1801 }), vec![]));
+    assert_eq!((fate(&world, 3), items(&world)), (Some(DeliveryState::Refused { code: 1801 }), vec![]));
 }
 
 #[test]
@@ -201,13 +201,13 @@ fn requests_that_built_on_a_held_one_are_one_item_and_nobody_resolves_what_they_
     world.send(noted(2, held(Topic::Booking, 1203, Some(1))));
     assert_eq!(
         (items(&world), fate(&world, 2)),
-        (vec![(Topic::Booking, 2)], Some(Fate::Held { pending: id_of(1), code: 1203 }))
+        (vec![(Topic::Booking, 2)], Some(DeliveryState::Held { pending: id_of(1), code: 1203 }))
     );
 
     assert_eq!(world.send(resolve(1, 1, true)), rejected(Rejection::PendingChanged));
     assert_eq!(world.send_as(who(Role::Reception, Some(2)), resolve(1, 2, true)), rejected(Rejection::Denied));
     assert_eq!(world.send_as(who(Role::Reception, Some(1)), resolve(1, 2, true)), confirmed(2, true));
-    assert_eq!([fate(&world, 1), fate(&world, 2)], [Some(Fate::Discarded); 2]);
+    assert_eq!([fate(&world, 1), fate(&world, 2)], [Some(DeliveryState::Discarded); 2]);
     assert_eq!((items(&world), rows::pending_steps(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
 
     for n in 10..=10 + u64::from(STEPS_MAX) {

@@ -3,7 +3,7 @@
 use crate::world::*;
 use plantao_domain::codec::{decode_envelope, encode_envelope};
 use plantao_domain::command::Tag;
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::recovery::{RECOVERIES_MAX, Recovery};
 use plantao_domain::*;
 
@@ -42,7 +42,7 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     assert_eq!(left, [2, 3, 4], "and a number that is given later has not");
     // The dropped nodes cannot become members again, and do not count towards the voters that must remain.
     let standings = layout::standings(&world.rows).unwrap();
-    let removed = |node| standings[&NodeId(node)] == layout::Standing::Removed;
+    let removed = |node| standings[&NodeId(node)] == layout::DesiredRole::Removed;
     assert_eq!([1, 2, 3, 4].map(removed), [false, true, true, true]);
     assert_eq!([1, 2, 5].map(|node| layout::is_removed(&world.rows, NodeId(node)).unwrap()), [false, true, false]);
     // Their directories are retired, or an image would seem to have copies that nobody can read.
@@ -53,7 +53,7 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
 #[test]
 fn incarnation_begins_only_once_and_only_with_existing_nodes() {
     let mut world = imaging();
-    let unknown = rejected(Rejection::Unknown { what: What::Node });
+    let unknown = rejected(Rejection::Unknown { what: ObjectKind::Node });
     let nobody = Command::NoteRecovery { recovery: Recovery { kept: Vec::new(), ..recovery(2, 1) } };
     assert_eq!(world.send(nobody), rejected(Rejection::Invalid { field: Field::Node }));
     assert_eq!(world.send(note(2, 3)), rejected(Rejection::Invalid { field: Field::Node }), "said by node 1");

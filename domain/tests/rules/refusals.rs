@@ -5,7 +5,7 @@ use plantao_domain::agenda::Overlap;
 use plantao_domain::bounds::CONTENT_BYTES_MAX;
 use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::images::{ChunkEpoch, ManifestPart, Receipt};
-use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::outcome::{Field, ObjectKind, Resource};
 use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 use std::collections::BTreeSet;
@@ -96,12 +96,12 @@ fn every_refusal_is_reached_and_changes_no_object() {
         (create_cluster(), WrongClusterState),
         (Command::RedeemJoinToken { token: tag(9), node: node_description("x"), level: None }, TokenRefused),
         (Command::RedeemJoinToken { token: tag(9), node: node_description("X"), level: None }, invalid(Field::Node)),
-        (person(9, 9), Unknown { what: What::Unit }),
-        (person(0, 1), Exists { what: What::Practitioner }),
-        (book(2, 9, at(1, 2), refuse()), Unknown { what: What::Patient }),
-        (book(2, 1, slot(9, 2, 2, hours(1, 2)), refuse()), Unknown { what: What::Unit }),
-        (book(2, 1, slot(1, 9, 2, hours(1, 2)), refuse()), Unknown { what: What::Practitioner }),
-        (book(2, 1, slot(1, 2, 9, hours(1, 2)), refuse()), Unknown { what: What::Room }),
+        (person(9, 9), Unknown { what: ObjectKind::Unit }),
+        (person(0, 1), Exists { what: ObjectKind::Practitioner }),
+        (book(2, 9, at(1, 2), refuse()), Unknown { what: ObjectKind::Patient }),
+        (book(2, 1, slot(9, 2, 2, hours(1, 2)), refuse()), Unknown { what: ObjectKind::Unit }),
+        (book(2, 1, slot(1, 9, 2, hours(1, 2)), refuse()), Unknown { what: ObjectKind::Practitioner }),
+        (book(2, 1, slot(1, 2, 9, hours(1, 2)), refuse()), Unknown { what: ObjectKind::Room }),
         (book(2, 1, slot(1, 2, 3, hours(1, 2)), refuse()), WrongUnit),
         (book(2, 1, at(2, 2), refuse()), EmptyInterval),
         (book(2, 1, at(2, 1), refuse()), EmptyInterval),
@@ -109,18 +109,18 @@ fn every_refusal_is_reached_and_changes_no_object() {
         (book(2, 1, at(0, 24 * 3650), refuse()), IntervalTooLong),
         (book(2, 1, beyond_slot, refuse()), TimeOutOfRange),
         (book(2, 1, at(1, 2), Overlap::Encaixe { reason: sealed("") }), ReasonMissing),
-        (book(1, 2, at(1, 2), refuse()), Exists { what: What::Appointment }),
+        (book(1, 2, at(1, 2), refuse()), Exists { what: ObjectKind::Appointment }),
         (
             book(2, 1, at(9, 10), refuse()),
             SlotTaken { resource: Resource::Patient(patient(1)), holder: appointment(1) },
         ),
-        (state(9, 1, AppointmentState::Arrived), Unknown { what: What::Appointment }),
+        (state(9, 1, AppointmentState::Arrived), Unknown { what: ObjectKind::Appointment }),
         (state(1, 2, AppointmentState::Arrived), StaleVersion { current: 1 }),
         (
             state(1, 1, AppointmentState::Closed),
             NotAStep { from: AppointmentState::Booked, to: AppointmentState::Closed },
         ),
-        (add_record(2, 9, 1), Unknown { what: What::Patient }),
+        (add_record(2, 9, 1), Unknown { what: ObjectKind::Patient }),
         (odd_record, invalid(Field::Kind)),
         (late_record, TimeOutOfRange),
         (
@@ -131,7 +131,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
                 content: sealed(""),
                 authored_at: None,
             },
-            Unknown { what: What::Record },
+            Unknown { what: ObjectKind::Record },
         ),
         (
             Command::AmendRecord {
@@ -168,7 +168,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
             invalid(Field::Slug),
         ),
         (Command::NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1); 257] }, invalid(Field::Reads)),
-        (Command::NoteRootHanded { node: NodeId(9) }, Unknown { what: What::Node }),
+        (Command::NoteRootHanded { node: NodeId(9) }, Unknown { what: ObjectKind::Node }),
     ];
     let mut reached = BTreeSet::new();
     let mut check = |world: &mut World, before: &World, outcome: Outcome, expected: &Rejection, what: &str| {
@@ -269,7 +269,7 @@ fn rights_are_checked_for_each_action_and_unit() {
     assert_eq!(world.send_as(who(Role::Reception, Some(1)), add_record(9, 1, 1)), denied);
     let unknown = state(200, 1, AppointmentState::Arrived);
     assert_eq!(world.send_as(who(Role::Auditor, None), unknown.clone()), denied, "not even whether it exists");
-    let what = What::Appointment;
+    let what = ObjectKind::Appointment;
     assert_eq!(world.send_as(who(Role::Reception, Some(1)), unknown), rejected(Rejection::Unknown { what }));
 }
 
@@ -332,12 +332,16 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
     let bad_medium =
         Command::RegisterStore { node, incarnation: incarnation(9), disk: DiskId::default(), medium: "SSD".into() };
     vec![
-        (base.clone(), register_store(9, 9), unknown(What::Node)),
+        (base.clone(), register_store(9, 9), unknown(ObjectKind::Node)),
         (base.clone(), bad_medium, invalid(Field::Medium)),
         (base.clone(), register_store(2, 1), StoreRefused),
         (replaced.clone(), register_store(2, 2), StoreRefused),
         (retired.clone(), register_store(1, 1), StoreRefused),
-        (base.clone(), Command::RetireStore { node: NodeId(9), incarnation: incarnation(9) }, unknown(What::Store)),
+        (
+            base.clone(),
+            Command::RetireStore { node: NodeId(9), incarnation: incarnation(9) },
+            unknown(ObjectKind::Store),
+        ),
         (base.clone(), Command::RetireStore { node, incarnation: incarnation(9) }, StoreRefused),
         (base.clone(), with(&|image, _, _| image.image = ImageId::default()), invalid(Field::Id)),
         (base.clone(), with(&|image, _, _| image.bytes = 0), invalid(Field::Size)),
@@ -345,30 +349,30 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (base.clone(), with(&|image, _, _| image.kind = "x y".into()), invalid(Field::Kind)),
         (base.clone(), with(&|image, _, _| image.taken_at = beyond()), TimeOutOfRange),
         (base.clone(), with(&|image, _, _| image.content = Sealed(vec![0; 4097])), LevelTooLow { needs: 7, level: 1 }),
-        (base.clone(), with(&|image, _, _| image.patient = Some(patient(99))), unknown(What::Patient)),
-        (base.clone(), with(&|image, _, _| image.unit = unit(99)), unknown(What::Unit)),
-        (base.clone(), with(&|image, _, _| image.visit = Some(appointment(99))), unknown(What::Appointment)),
+        (base.clone(), with(&|image, _, _| image.patient = Some(patient(99))), unknown(ObjectKind::Patient)),
+        (base.clone(), with(&|image, _, _| image.unit = unit(99)), unknown(ObjectKind::Unit)),
+        (base.clone(), with(&|image, _, _| image.visit = Some(appointment(99))), unknown(ObjectKind::Appointment)),
         (visited, with(&|image, _, _| image.visit = Some(appointment(1))), invalid(Field::Visit)),
-        (base.clone(), with(&|image, _, _| image.consent = Some(consent(99))), unknown(What::Consent)),
+        (base.clone(), with(&|image, _, _| image.consent = Some(consent(99))), unknown(ObjectKind::Consent)),
         (base.clone(), with(&|image, _, _| image.consent = Some(consent(2))), NotCovered),
         (revoked.clone(), with(&|_, _, _| {}), Revoked),
         (base.clone(), with(&|_, placement, _| placement.clear()), invalid(Field::Placement)),
         (base.clone(), with(&|_, placement, _| *placement = vec![NodeId(1); 17]), invalid(Field::Placement)),
-        (base.clone(), with(&|_, placement, _| placement.push(NodeId(9))), unknown(What::Node)),
-        (retired, with(&|_, _, _| {}), unknown(What::Store)),
+        (base.clone(), with(&|_, placement, _| placement.push(NodeId(9))), unknown(ObjectKind::Node)),
+        (retired, with(&|_, _, _| {}), unknown(ObjectKind::Store)),
         (base.clone(), with(&|_, placement, _| *placement = vec![NodeId(1), NodeId(4)]), NoSecondSite),
         (base.clone(), with(&|_, _, lease_ms| *lease_ms = 9_999), invalid(Field::Lease)),
         (base.clone(), with(&|_, _, lease_ms| *lease_ms = 3_600_001), invalid(Field::Lease)),
-        (opened.clone(), open_upload(1, 2, 1), Exists { what: What::Upload }),
-        (opened.clone(), open_upload(2, 1, 1), Exists { what: What::Image }),
+        (opened.clone(), open_upload(1, 2, 1), Exists { what: ObjectKind::Upload }),
+        (opened.clone(), open_upload(2, 1, 1), Exists { what: ObjectKind::Image }),
         (closed.clone(), open_upload(1, 1, 1), UploadClosed),
         (full, open_upload(1, 1, 1), TooManyUploads),
-        (base.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 60_000 }, unknown(What::Upload)),
+        (base.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 60_000 }, unknown(ObjectKind::Upload)),
         (opened.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 0 }, invalid(Field::Lease)),
         (committed.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 60_000 }, UploadClosed),
         (closed.clone(), Command::RePlace { upload: upload(1), placement: vec![node, NodeId(2)] }, UploadClosed),
         (opened.clone(), Command::RePlace { upload: upload(1), placement: vec![node] }, NoSecondSite),
-        (base.clone(), put_part(1, chunks.clone()), unknown(What::Upload)),
+        (base.clone(), put_part(1, chunks.clone()), unknown(ObjectKind::Upload)),
         (committed.clone(), put_part(1, chunks.clone()), UploadClosed),
         (opened.clone(), put_part(1, vec![]), invalid(Field::Chunks)),
         (opened.clone(), put_part(1, chunks[..1].to_vec()), invalid(Field::Chunks)),
@@ -377,16 +381,16 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
             Command::PutManifestPart { upload: upload(1), part: 1, chunks: chunks.clone() },
             invalid(Field::Chunks),
         ),
-        (whole.clone(), put_part(1, two_chunks(1, 3)), Exists { what: What::Part }),
+        (whole.clone(), put_part(1, two_chunks(1, 3)), Exists { what: ObjectKind::Part }),
         (whole.clone(), put_receipts(&[]), invalid(Field::Receipts)),
-        (whole.clone(), of(good, &|receipt| receipt.upload = upload(9)), unknown(What::Upload)),
-        (whole.clone(), of(good, &|receipt| receipt.part = 1), unknown(What::Part)),
+        (whole.clone(), of(good, &|receipt| receipt.upload = upload(9)), unknown(ObjectKind::Upload)),
+        (whole.clone(), of(good, &|receipt| receipt.part = 1), unknown(ObjectKind::Part)),
         (whole.clone(), of(good, &|receipt| receipt.node = NodeId(9)), StoreRefused),
         (whole.clone(), of(good, &|receipt| receipt.incarnation = incarnation(9)), StoreRefused),
         (whole.clone(), of(good, &|receipt| receipt.digest = PartDigest::default()), ReceiptRefused),
         (whole.clone(), of(good, &|receipt| receipt.gc_epoch = 1), ReceiptRefused),
         (closed.clone(), put_receipts(&[good]), UploadClosed),
-        (base.clone(), commit_upload(1), unknown(What::Upload)),
+        (base.clone(), commit_upload(1), unknown(ObjectKind::Upload)),
         (opened, commit_upload(1), ManifestIncomplete { part: 0 }),
         (whole.clone(), commit_upload(1), TooFewSites { part: 0, sites: 0 }),
         (replaced, commit_upload(1), TooFewSites { part: 0, sites: 1 }),
@@ -414,8 +418,8 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (whole, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
         (committed, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
         (busy, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
-        (closed, Command::DropPart { upload: upload(1), part: 1 }, unknown(What::Part)),
-        (base.clone(), Command::PutTombstones { node: NodeId(9), chunks: vec![one(1)] }, unknown(What::Store)),
+        (closed, Command::DropPart { upload: upload(1), part: 1 }, unknown(ObjectKind::Part)),
+        (base.clone(), Command::PutTombstones { node: NodeId(9), chunks: vec![one(1)] }, unknown(ObjectKind::Store)),
         (base.clone(), Command::PutTombstones { node, chunks: vec![] }, invalid(Field::Chunks)),
         (base, Command::FinishGc { node, chunks: vec![one(1); 513] }, invalid(Field::Chunks)),
     ]

@@ -7,7 +7,7 @@ use crate::{layout, lead, recovery, restore, upgrade};
 use minicbor::{Decode, Encode};
 use plantao_domain::codec::{decode_outcome, encode_outcome};
 use plantao_domain::command::AppointmentState;
-use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::outcome::{Field, ObjectKind, Resource};
 use plantao_domain::*;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -193,7 +193,7 @@ fn every_kind_of_row_with_a_value_has_a_golden_line() {
 /// Returns outcomes that cover every value that a rejection can name.
 fn more_outcomes() -> Vec<Outcome> {
     use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
-    use What::*;
+    use ObjectKind::*;
     let what = [Unit, Practitioner, Room, Patient, Appointment, Record, Consent, Node, Image, Upload, Part, Store];
     let fields = [
         Field::Slug,

@@ -2,25 +2,25 @@
 
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
-use plantao_domain::agenda::{ArchivedBookingVersion, Earlier, Overlap, Returned, Slot};
+use plantao_domain::agenda::{ArchivedBookingVersion, BookingToRestore, Overlap, RestoreTarget, Slot};
 use plantao_domain::command::AppointmentState as State;
-use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::outcome::{Field, ObjectKind, Resource};
 use plantao_domain::rows::{AgendaOwner, AppointmentVersionRow, LengthClass, Occupancy, prefix};
 use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST};
 use plantao_domain::*;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
-fn to(n: u8, seen_version: u32, to: Earlier) -> Returned {
-    Returned { appointment: appointment(n), seen_version, to }
+fn to(n: u8, seen_version: u32, to: RestoreTarget) -> BookingToRestore {
+    BookingToRestore { appointment: appointment(n), seen_version, to }
 }
 
-fn to_version(n: u8, seen_version: u32, version: u32) -> Returned {
-    to(n, seen_version, Earlier::Version(version))
+fn to_version(n: u8, seen_version: u32, version: u32) -> BookingToRestore {
+    to(n, seen_version, RestoreTarget::Version(version))
 }
 
 /// Builds the command as sent through unit 1.
-fn return_all(of: u8, items: Vec<Returned>) -> Command {
+fn return_all(of: u8, items: Vec<BookingToRestore>) -> Command {
     Command::ReturnAppointments {
         restore: restore(of),
         unit: unit(1),
@@ -64,18 +64,18 @@ fn rotated() -> World {
     world
 }
 
-fn back() -> Vec<Returned> {
+fn back() -> Vec<BookingToRestore> {
     vec![to_version(1, 3, 1), to_version(2, 2, 1), to_version(3, 2, 1)]
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]
-struct Then {
+struct EarlierBooking {
     slot: Slot,
     encaixe: bool,
     state: State,
 }
 
-impl Then {
+impl EarlierBooking {
     fn holds(&self) -> bool {
         !matches!(self.state, State::Cancelled | State::NoShow)
     }
@@ -83,25 +83,25 @@ impl Then {
 
 /// The model: the patient and all versions of each booking.
 #[derive(Clone, Default)]
-struct Memory(BTreeMap<AppointmentId, (PatientId, Vec<Then>)>);
+struct Memory(BTreeMap<AppointmentId, (PatientId, Vec<EarlierBooking>)>);
 
 impl Memory {
     /// Updates the model with a command that succeeded.
     fn follow(&mut self, command: &Command) {
         match command {
             Command::Book { appointment, patient, slot, overlap, .. } => {
-                let then = Then { slot: *slot, encaixe: *overlap != Overlap::Refuse, state: State::Booked };
+                let then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, state: State::Booked };
                 self.0.insert(*appointment, (*patient, vec![then]));
             }
             Command::MoveAppointment { appointment, slot, overlap, .. } => self.change(*appointment, |then| {
-                *then = Then { slot: *slot, encaixe: *overlap != Overlap::Refuse, ..*then };
+                *then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, ..*then };
             }),
             Command::ChangeAppointmentState { appointment, state, .. } => {
                 self.change(*appointment, |then| then.state = *state);
             }
             Command::ReturnAppointments { items, .. } => {
-                for Returned { appointment, to, .. } in items {
-                    let Earlier::Version(version) = to else { panic!() };
+                for BookingToRestore { appointment, to, .. } in items {
+                    let RestoreTarget::Version(version) = to else { panic!() };
                     let then = self.0[appointment].1[*version as usize - 1];
                     if then != *self.0[appointment].1.last().unwrap() {
                         self.change(*appointment, |now| *now = then);
@@ -112,7 +112,7 @@ impl Memory {
         }
     }
 
-    fn change(&mut self, id: AppointmentId, change: impl FnOnce(&mut Then)) {
+    fn change(&mut self, id: AppointmentId, change: impl FnOnce(&mut EarlierBooking)) {
         let versions = &mut self.0.get_mut(&id).unwrap().1;
         let mut next = *versions.last().unwrap();
         change(&mut next);
@@ -160,7 +160,7 @@ impl Memory {
             let (id, (_, versions)) = known[usize::from(pick[0]) % known.len()];
             let seen_version = versions.len() as u32;
             let version = 1 + u32::from(pick.get(1).copied().unwrap_or(0)) % seen_version;
-            items.insert(*id, Returned { appointment: *id, seen_version, to: Earlier::Version(version) });
+            items.insert(*id, BookingToRestore { appointment: *id, seen_version, to: RestoreTarget::Version(version) });
         }
         return_all(1, items.into_values().collect())
     }
@@ -205,7 +205,7 @@ proptest! {
             prop_assert_eq!(rows::appointment(&world.rows, *id).unwrap().unwrap().version as usize, versions.len());
             for (n, then) in versions.iter().enumerate() {
                 let row = rows::appointment_version(&world.rows, *id, n as u32 + 1).unwrap().unwrap();
-                prop_assert_eq!(Then { slot: row.slot, encaixe: row.encaixe.is_some(), state: row.state }, *then);
+                prop_assert_eq!(EarlierBooking { slot: row.slot, encaixe: row.encaixe.is_some(), state: row.state }, *then);
             }
         }
         let (marks, counts) = memory.agendas();
@@ -219,7 +219,7 @@ proptest! {
 }
 
 #[test]
-fn bookings_that_hold_each_other_s_slots_return_in_one_entry() {
+fn bookings_with_swapped_slots_are_restored_in_one_entry() {
     let mut world = rotated();
     let alone = return_all(1, vec![to_version(1, 3, 1)]);
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(2) };
@@ -236,7 +236,7 @@ fn bookings_that_hold_each_other_s_slots_return_in_one_entry() {
 }
 
 #[test]
-fn one_conflicting_booking_blocks_the_whole_return() {
+fn one_conflicting_booking_blocks_the_whole_restore() {
     let mut world = rotated();
     world.send(state(1, 3, State::Cancelled));
     world.send(book(4, 4, hour(11), Overlap::Refuse));
@@ -249,7 +249,7 @@ fn one_conflicting_booking_blocks_the_whole_return() {
 
 /// A return names the versions that its author saw, so the second of two concurrent restores finds nothing left to do.
 #[test]
-fn nothing_returns_twice_or_over_a_change_that_nobody_saw() {
+fn booking_is_not_restored_twice_or_over_an_unseen_change() {
     let mut world = rotated();
     assert_eq!(world.send(return_all(1, back())), confirmed(0, true));
     assert_eq!(world.send(return_all(2, back())), rejected(Rejection::StaleVersion { current: 4 }));
@@ -260,7 +260,7 @@ fn nothing_returns_twice_or_over_a_change_that_nobody_saw() {
 }
 
 #[test]
-fn returning_from_a_final_state_restores_the_earlier_reason() {
+fn restoring_a_finished_booking_restores_its_earlier_reason() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     let arrive = |seen_version, state, reason| Command::ChangeAppointmentState {
@@ -284,7 +284,7 @@ fn returning_from_a_final_state_restores_the_earlier_reason() {
 
 /// The receptionist may not create an overbooking (encaixe). The booking that it overlaps returns beside it, in either order.
 #[test]
-fn overbooking_returns_without_the_right_to_create_one() {
+fn overbooking_is_restored_without_the_right_to_create_one() {
     let mut world = World::with_versions();
     let reception = who(Role::Reception, Some(1));
     world.send(book(1, 1, hour(9), Overlap::Refuse));
@@ -304,7 +304,7 @@ fn overbooking_returns_without_the_right_to_create_one() {
 }
 
 #[test]
-fn return_needs_the_right_in_the_current_and_the_earlier_unit() {
+fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     world.send(move_to(1, 1, slot(2, 1, 3, hours(9, 10))));
@@ -331,7 +331,7 @@ fn return_needs_the_right_in_the_current_and_the_earlier_unit() {
 }
 
 #[test]
-fn the_trail_names_each_booking_that_returned() {
+fn audit_trail_names_each_restored_booking() {
     let mut world = rotated();
     let envelope = world.envelope(return_all(1, back()));
     let audit = world.apply(&envelope).audit;
@@ -361,19 +361,19 @@ fn the_first_change_after_the_level_rose_keeps_the_version_before() {
     assert_eq!(world.send(return_all(1, vec![to_version(1, 4, 3)])), confirmed(0, true));
     assert_eq!(
         world.send(return_all(2, vec![to_version(1, 5, 2)])),
-        rejected(Rejection::Unknown { what: What::Appointment })
+        rejected(Rejection::Unknown { what: ObjectKind::Appointment })
     );
 }
 
 #[test]
-fn return_accepts_a_supplied_version_and_cancels_a_newer_booking() {
+fn restore_accepts_a_supplied_version_and_cancels_a_newer_booking() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     world.send(book(2, 2, hour(10), Overlap::Refuse));
     world.send(state(2, 1, State::Arrived));
     let given = |slot| {
         let reason = Some(sealed("ill"));
-        Earlier::Given(Box::new(ArchivedBookingVersion {
+        RestoreTarget::Given(Box::new(ArchivedBookingVersion {
             version: 7,
             slot,
             state: State::Closed,
@@ -385,7 +385,7 @@ fn return_accepts_a_supplied_version_and_cancels_a_newer_booking() {
     assert_eq!(world.send(empty), rejected(Rejection::EmptyInterval));
     let elsewhere = return_all(1, vec![to(1, 1, given(slot(2, 1, 1, hours(9, 10))))]);
     assert_eq!(world.send(elsewhere), rejected(Rejection::WrongUnit));
-    let items = vec![to(1, 1, given(hour(10))), to(2, 2, Earlier::Cancelled)];
+    let items = vec![to(1, 1, given(hour(10))), to(2, 2, RestoreTarget::Cancelled)];
     assert_eq!(world.send(return_all(1, items)), confirmed(0, true));
     let (first, second) = (version_of(&world, 1, 2).unwrap(), version_of(&world, 2, 3).unwrap());
     assert_eq!((first.slot, first.state, first.from_version), (hour(10), State::Closed, Some(7)));
@@ -407,10 +407,10 @@ fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
     let twice = vec![to_version(1, 4, 1), to_version(1, 4, 2)];
     assert_eq!(world.send(return_all(2, twice)), rejected(Rejection::Invalid { field: Field::Id }));
     assert_eq!(world.send(return_all(2, vec![])), rejected(Rejection::Invalid { field: Field::Size }));
-    let many = (0..=agenda::RESTORE_BOOKINGS_MAX as u64).map(|n| Returned {
+    let many = (0..=agenda::RESTORE_BOOKINGS_MAX as u64).map(|n| BookingToRestore {
         appointment: AppointmentId::from_bytes(*request(n).as_bytes()),
         seen_version: 1,
-        to: Earlier::Cancelled,
+        to: RestoreTarget::Cancelled,
     });
     assert_eq!(world.send(return_all(2, many.collect())), rejected(Rejection::Invalid { field: Field::Size }));
     let mut silent = return_all(2, vec![to_version(1, 4, 1)]);
@@ -470,7 +470,11 @@ pub(crate) fn samples() -> Vec<Command> {
         book(3, 3, hour(11), Overlap::Refuse),
         return_all(
             1,
-            vec![to_version(1, 2, 1), to(2, 1, Earlier::Given(Box::new(given))), to(3, 1, Earlier::Cancelled)],
+            vec![
+                to_version(1, 2, 1),
+                to(2, 1, RestoreTarget::Given(Box::new(given))),
+                to(3, 1, RestoreTarget::Cancelled),
+            ],
         ),
     ]
 }

@@ -6,7 +6,7 @@ use crate::erasure::{clinic, done};
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::{Object, ReadNote};
-use plantao_domain::imports::{BeginUndo, Deed, NoteImport};
+use plantao_domain::imports::{BeginUndo, ImportAction, NoteImport};
 use plantao_domain::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_domain::*;
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ fn with_rare_rows() -> World {
     };
     let revoke = Command::RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("why") };
     done(&mut world, [Command::NoteImport(begin), grant(9, 4, 1).within(Some(import))]);
-    done(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.for_import(import, Deed::Undo)]);
+    done(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.for_import(import, ImportAction::Undo)]);
 
     let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(START) };
     let reads = vec![ReadNote { object, patient: None, ..note(1) }];

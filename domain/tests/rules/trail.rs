@@ -52,7 +52,7 @@ proptest! {
 }
 
 #[test]
-fn entries_that_share_rows_read_like_those_that_do_not() {
+fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
     let read = |level, rows_expected| {
         let mut world = World::begun_at(level);
         let (first, before) = (world.index + 1, rows::trail_head(&world.rows).unwrap().sequence);
@@ -69,7 +69,7 @@ fn entries_that_share_rows_read_like_those_that_do_not() {
             told.extend(world.apply(&envelope).audit);
         }
         let stored =
-            world.rows.rows().range(rows::audit_key(rows::AuditPlace { index: first, ordinal: 0 })..vec![0x71]);
+            world.rows.rows().range(rows::audit_key(rows::AuditPosition { index: first, ordinal: 0 })..vec![0x71]);
         assert_eq!(stored.count(), rows_expected);
         let (entries, head) = (all(&world), rows::trail_head(&world.rows).unwrap());
         assert_eq!(
@@ -93,7 +93,7 @@ fn entries_that_share_rows_read_like_those_that_do_not() {
 }
 
 #[test]
-fn a_changed_missing_or_swapped_entry_is_noticed() {
+fn changed_missing_or_swapped_audit_entry_is_detected() {
     let world = World::new();
     let entries = all(&world);
     let mut changed = entries.clone();
@@ -138,7 +138,7 @@ fn move_between_units_is_audited_in_both() {
 }
 
 #[test]
-fn reads_are_kept_once_in_order_and_without_gaps() {
+fn reads_are_audited_once_in_order_and_without_gaps() {
     let mut world = World::new();
     let report = |sequences: &[u64]| {
         let reads = sequences.iter().map(|n| note(*n)).collect();

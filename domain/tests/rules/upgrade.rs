@@ -4,7 +4,7 @@ use crate::bytes::{assert_total, print_rows, printed};
 use crate::released;
 use crate::world::*;
 use plantao_domain::codec::*;
-use plantao_domain::layout::{MemberChange, Standing};
+use plantao_domain::layout::{DesiredRole, MemberChange};
 use plantao_domain::rows::prefix;
 use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST, LevelRow, PROGRAMS_MAX};
 use plantao_domain::*;
@@ -17,7 +17,7 @@ pub(crate) fn network() -> World {
         world.send(Command::CreateJoinToken { token: tag(n), not_after, keyed: true, voter: false });
         world.send(redeem(n, None));
     }
-    let changes = vec![MemberChange { node: NodeId(3), to: Standing::Removed }];
+    let changes = vec![MemberChange { node: NodeId(3), to: DesiredRole::Removed }];
     let gone = Command::ChangeMembers { changes, version: 0, reason: "sai".into(), allow_fewer_voters: true };
     assert_eq!(world.send(gone), confirmed(1, true));
     world

@@ -5,7 +5,7 @@ use plantao_domain::agenda::{Block, BlockTime, Overlap};
 use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::directory::{EntryId, Rename};
 use plantao_domain::notices::Sensitive;
-use plantao_domain::outcome::{Resource, What};
+use plantao_domain::outcome::{ObjectKind, Resource};
 use plantao_domain::people::*;
 use plantao_domain::retirement::Retire;
 use plantao_domain::rows::PersonRow;
@@ -129,7 +129,7 @@ pub(crate) fn samples() -> Vec<Command> {
 
 pub(crate) fn refusals() -> [Rejection; 3] {
     [
-        Rejection::Retired { what: What::Room },
+        Rejection::Retired { what: ObjectKind::Room },
         Rejection::StillBooked { first: appointment(1) },
         Rejection::OtherProposal,
     ]

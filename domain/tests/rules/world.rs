@@ -172,7 +172,7 @@ pub(crate) fn signed_in(n: u8, role: Role) -> Actor {
         id: person(n),
         role,
         unit: Some(unit(1)),
-        through: Some(command::Through { program: person(0), is_asserted: false }),
+        through: Some(command::ViaProgram { program: person(0), is_asserted: false }),
     }
 }
 

@@ -2,13 +2,13 @@
 
 use crate::released::{cbor, number, numbers, stories};
 use crate::world::*;
-use plantao_domain::imports::Deed;
+use plantao_domain::imports::ImportAction;
 use plantao_domain::outcome::Field;
 use plantao_domain::upgrade::{LEVEL_NEWEST, LevelRow};
 use plantao_domain::*;
 use std::collections::BTreeSet;
 
-const DEEDS: [Deed; 3] = [Deed::Write, Deed::Retract, Deed::Undo];
+const DEEDS: [ImportAction; 3] = [ImportAction::Write, ImportAction::Retract, ImportAction::Undo];
 
 /// Calls `check` for each sample, with the cluster just before it, raised to the newest level.
 fn each_sample(mut check: impl FnMut(&World, &Command)) {
@@ -53,7 +53,7 @@ fn delivered(command: Command) -> Command {
     from_outbox(u64::MAX, command)
 }
 
-fn deeds_that_take(world: &World, command: &Command) -> Vec<Deed> {
+fn deeds_that_take(world: &World, command: &Command) -> Vec<ImportAction> {
     let import = ImportId::from_bytes([0xee; 16]);
     DEEDS.into_iter().filter(|deed| carried(world, command, |it| it.for_import(import, *deed)).is_some()).collect()
 }
@@ -65,7 +65,7 @@ fn each_command_takes_the_paths_of_the_golden_file() {
     each_sample(|world, command| {
         let mut line: String = format!("{command:?}").chars().take_while(char::is_ascii_alphabetic).collect();
         line.extend(carried(world, command, in_batch).map(|_| " batch"));
-        let manner = carried(world, command, delivered).and(command.provisional_manner());
+        let manner = carried(world, command, delivered).and(command.lost_access_policy());
         line.extend(manner.map(|manner| format!(" outbox:{manner:?}")));
         line.extend(deeds_that_take(world, command).iter().map(|deed| format!(" import:{deed:?}")));
         lines.insert(line + "\n");

@@ -36,8 +36,10 @@ use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::outbox::Outbox;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
 use plantao_node_raft::consensus::{Consensus, Stopped, announce_stop};
-use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlet, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
-use plantao_node_services::api::Serving;
+use plantao_node_raft::transport::{
+    Acceptor, AcceptorOptions, ConnectionSender, Plane, PlaneLayer, TlsReloader, TunnelTargets, Tunnels,
+};
+use plantao_node_services::api::HealthPublisher;
 use plantao_node_services::join::Invitations;
 use plantao_node_services::lead::ForcedElection;
 use plantao_node_services::lock::{Farewell, Locks};
@@ -105,7 +107,7 @@ pub struct App {
     listeners: Listeners,
     tasks: Supervisor,
     report: TaskReport,
-    serving: Serving,
+    serving: HealthPublisher,
     /// Request counts of the public plane and of the admin plane.
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
     forced: ForcedElection,
@@ -151,7 +153,7 @@ impl App {
         let invitations = Invitations::new(Arc::clone(&tls)).calling(network.clone(), peer.inlet());
         let tunnels =
             Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
-        let (page, visitors) = Inlet::new();
+        let (page, visitors) = ConnectionSender::new();
         let (inlets, layer) =
             (inlets(&public, &admin, &peer, page), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
         let doorway = Doorway { visitors, takes_programs: inlets.public.is_some() };
@@ -280,7 +282,7 @@ impl App {
             tasks,
             report,
             stopping,
-            serving: Serving::new(health.clone()),
+            serving: HealthPublisher::new(health.clone()),
             request_counts,
             forced: ForcedElection::default(),
             orders,
@@ -424,10 +426,10 @@ async fn bind(
 }
 
 /// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
-fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, page: Inlet) -> Inlets {
+fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, page: ConnectionSender) -> TunnelTargets {
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
     let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.inlet());
-    Inlets { public: inlet(public), admin: inlet(admin), peer: peer.inlet(), page: Some(page) }
+    TunnelTargets { public: inlet(public), admin: inlet(admin), peer: peer.inlet(), page: Some(page) }
 }
 
 fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {

@@ -94,8 +94,8 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
     const WAITING_MAX: usize = 64;
     static WAITING: AtomicUsize = AtomicUsize::new(0);
     thread_local!(static IS_WAITING: Cell<bool> = const { Cell::new(false) });
-    struct Waiting;
-    impl Drop for Waiting {
+    struct WaitGuard;
+    impl Drop for WaitGuard {
         fn drop(&mut self) {
             IS_WAITING.set(false);
             WAITING.fetch_sub(1, Ordering::Relaxed);
@@ -107,7 +107,7 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
         return call();
     }
     IS_WAITING.set(true);
-    let (others, _waiting) = (WAITING.fetch_add(1, Ordering::Relaxed), Waiting);
+    let (others, _waiting) = (WAITING.fetch_add(1, Ordering::Relaxed), WaitGuard);
     if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
 }
 

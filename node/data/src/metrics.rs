@@ -2,7 +2,7 @@
 //! patient or a person is never a label. `telemetry::metrics` serves the metrics and refreshes the gauges.
 
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram};
-use plantao_node_store::chunks::Figures;
+use plantao_node_store::chunks::DirectoryStats;
 use std::time::Duration;
 
 macro_rules! names {
@@ -164,7 +164,7 @@ pub fn chunk_hedged() {
 }
 
 /// Updates the metrics for this node's uploads and chunk directory.
-pub fn images(uploads: usize, figures: Option<&Figures>) {
+pub fn images(uploads: usize, figures: Option<&DirectoryStats>) {
     // The counters are exported as zero before their first event, because an alert on a rate needs the starting value.
     for name in [IMAGE_BYTES_IN, IMAGE_BYTES_OUT, IMAGES_COMMITTED, CHUNKS_HEALED, CHUNKS_HEDGED] {
         counter!(name).increment(0);

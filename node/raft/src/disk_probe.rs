@@ -21,7 +21,7 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
             let (write, file) = (timer.begin(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);
-            timer.set_refuses(matches!(written, Ok(Err(_))));
+            timer.set_probe_failed(matches!(written, Ok(Err(_))));
             timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
             // The first few probes run back to back, so that one slow sync at the start raises no alarm.
             if count >= SLOW_PROBES_MIN {

@@ -50,7 +50,7 @@ impl Leases {
         let follow = async {
             let mut seen = None;
             loop {
-                self.admissions.set_way_to_leader(self.way_to_leader());
+                self.admissions.set_route_to_leader(self.way_to_leader());
                 seen = self.load(seen).ok();
                 sleep(FOLLOW_EVERY).await;
             }

@@ -11,7 +11,7 @@ use plantao_domain::id::ActorId;
 use plantao_domain::rows;
 use plantao_message::{Phrase, code, text};
 use plantao_node_data::requests::{Error as RequestError, Requests};
-use plantao_node_raft::consensus::{Affiliation, Status, ask_programs};
+use plantao_node_raft::consensus::{ClusterIdentity, Status, fetch_versions};
 use plantao_node_raft::transport::PeerChannels;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub struct Order {
 
 /// An operator's request for a quorum recovery.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Wanted {
+pub struct RecoveryRequest {
     /// The node that is to continue alone.
     pub node: u64,
     /// The cluster's name, as the operator typed it.
@@ -119,7 +119,7 @@ impl Refusal {
 pub struct QuorumRecoverer {
     requests: Requests,
     network: String,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     orders: mpsc::Sender<Order>,
 }
@@ -129,7 +129,7 @@ impl QuorumRecoverer {
     pub fn new(
         requests: Requests,
         network: String,
-        us: Affiliation,
+        us: ClusterIdentity,
         channels: PeerChannels,
     ) -> (Self, mpsc::Receiver<Order>) {
         let (orders, ordered) = mpsc::channel(1);
@@ -140,7 +140,7 @@ impl QuorumRecoverer {
     ///
     /// # Errors
     /// See [`Refusal`]. No recovery has started in that case.
-    pub async fn recover(&self, wanted: Wanted) -> Result<Outlook, Refusal> {
+    pub async fn recover(&self, wanted: RecoveryRequest) -> Result<Outlook, Refusal> {
         if wanted.node != self.us.node || wanted.network != self.network {
             return Err(Refusal::Other { node: self.us.node, network: self.network.clone() });
         }
@@ -172,7 +172,7 @@ impl QuorumRecoverer {
         let consensus = self.requests.consensus();
         let voters = consensus.status().members.into_iter().filter(|member| member.voter);
         let addresses = voters.map(|member| (member.id, member.member.peer_address)).collect();
-        let told = ask_programs(addresses, self.us, consensus.levels().newest(), &self.channels).await;
+        let told = fetch_versions(addresses, self.us, consensus.levels().newest(), &self.channels).await;
         // A suspended node does not vote, so its response does not count.
         let votes = told.into_iter().filter(|(_, program)| !program.suspended);
         found.extend(votes.map(|(node, program)| (node, program.applied_index)));

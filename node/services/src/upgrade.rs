@@ -13,12 +13,12 @@
 use crate::members::peer_address;
 use crate::monitoring::finding::{Finding, kinds};
 use plantao_domain::cluster::NodeRow;
-use plantao_domain::layout::{self, Standing};
+use plantao_domain::layout::{self, DesiredRole};
 use plantao_domain::upgrade::{self, Capability, LEVEL_SERVED, LevelRow};
 use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, Role, rows};
 use plantao_message::{code, text};
 use plantao_node_data::requests::{Consistency, Error, Requests, Written};
-use plantao_node_raft::consensus::{Affiliation, Consensus, Program, ask_programs};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus, NodeVersion, fetch_versions};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 use plantao_proto::refusal::error_status;
@@ -41,7 +41,7 @@ pub struct NodeProgram {
     /// Whether the node is a voter, or is to become one.
     pub voter: bool,
     /// The node's program, or `None` if the node did not respond.
-    pub program: Option<Program>,
+    pub program: Option<NodeVersion>,
 }
 
 /// The cluster's format level, and the program of each node.
@@ -97,12 +97,12 @@ impl Refusal {
 #[derive(Clone)]
 pub struct Upgrades {
     requests: Requests,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
 }
 
 impl Upgrades {
-    pub fn new(requests: Requests, us: Affiliation, channels: PeerChannels) -> Self {
+    pub fn new(requests: Requests, us: ClusterIdentity, channels: PeerChannels) -> Self {
         Self { requests, us, channels }
     }
 
@@ -114,27 +114,27 @@ impl Upgrades {
         let rows_now = &**self.requests.state();
         let newest = self.requests.consensus().levels().newest();
         let standings = layout::standings(rows_now)?;
-        let here = |node: &NodeId| standings.get(node).is_some_and(|standing| *standing != Standing::Removed);
+        let here = |node: &NodeId| standings.get(node).is_some_and(|standing| *standing != DesiredRole::Removed);
         let nodes: Vec<_> = self.requests.nodes()?.into_iter().filter(|(node, _)| here(node)).collect();
         let raised = rows::level(rows_now)?;
         let seen = self.requests.consensus().status();
         let address = |(node, row): &(NodeId, NodeRow)| (node.0, peer_address(&seen, *node, &row.description));
         let addresses = nodes.iter().map(address).collect();
-        let mut found = ask_programs(addresses, self.us, newest, &self.channels).await;
+        let mut found = fetch_versions(addresses, self.us, newest, &self.channels).await;
         found.insert(
             self.us.node,
-            Program {
+            NodeVersion {
                 version: PROGRAM.to_owned(),
                 oldest: LEVEL_FIRST,
                 newest,
                 applied_index: self.requests.consensus().progress().index,
-                suspended: self.requests.consensus().recognition().suspension().is_some(),
+                suspended: self.requests.consensus().rollback_detector().suspension().is_some(),
             },
         );
         let nodes = nodes.into_iter().map(|(node, row)| NodeProgram {
             node,
             name: row.description.name,
-            voter: standings.get(&node) == Some(&Standing::Voter),
+            voter: standings.get(&node) == Some(&DesiredRole::Voter),
             program: found.remove(&node.0),
         });
         Ok(UpgradeStatus {
@@ -166,7 +166,7 @@ impl Upgrades {
         }
         let mut programs = Vec::new();
         for NodeProgram { node, name, program, .. } in picture.nodes {
-            let Some(Program { version, newest, .. }) = program else { return Err(Refusal::Silent { node, name }) };
+            let Some(NodeVersion { version, newest, .. }) = program else { return Err(Refusal::Silent { node, name }) };
             if newest < to {
                 return Err(Refusal::TooOld { node, name, version, newest, to });
             }

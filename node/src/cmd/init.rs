@@ -16,7 +16,7 @@ use plantao_node_app::config::{Config, NodeSettings};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_data::requests::{node_actor, node_envelope};
 use plantao_node_raft::consensus::types::Member;
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{NewCluster, RecoveryPhrase, RootKey, Slot, SlotFile, StorageKey, StorageSeal};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -152,7 +152,7 @@ pub(super) fn make_slots(
 ) -> anyhow::Result<Arc<StorageSeal>> {
     let root_secret = slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
     let (storage_secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
-    let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
     let (slots, storage) = (DataDir::new(&config.node.data_dir).slots(), StorageKey::generate(entropy));
     SlotFile::new(&slots, "storage").store(&Slot::seal_storage(&storage, place, &storage_secret, cost, entropy)?)?;
     SlotFile::new(&slots, "root").store(&Slot::seal_root(root, place, &root_secret, cost, entropy)?)?;

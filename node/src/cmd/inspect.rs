@@ -16,7 +16,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::rebuild::{self, Options as StateOptions, Start};
 use plantao_node_store::storage::snapshot::Snapshots;
-use plantao_node_store::storage::wal::{Survey, Wal, WalOptions};
+use plantao_node_store::storage::wal::{DamageReport, Wal, WalOptions};
 use plantao_node_store::storage::watermark::Watermark;
 use serde::{Deserialize, Serialize};
 use std::io::Write;
@@ -116,7 +116,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
     let (line, last) = check("log", wal);
     checks.push(line);
     let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.mark());
-    let survey = Survey::of(&data.log(), mark, &*seal).ok();
+    let survey = DamageReport::of(&data.log(), mark, &*seal).ok();
     let entries = survey.as_ref().map(Entries::of);
     if let (Some(survey), Some(log)) = (&survey, checks.last_mut())
         && log.ok
@@ -182,7 +182,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         let notes = text!("server-reads-recorded", written = journal.backlog().borrow().written).to_string();
         match journal.cut() {
             None => Ok(((), notes)),
-            Some(cut) if cut.had_whole => {
+            Some(cut) if cut.had_complete_note => {
                 anyhow::bail!(text!("server-bytes-after-entry-unreadable", notes, bytes = cut.bytes, after = cut.after))
             }
             Some(cut) => Ok(((), text!("server-bytes-at-end-incomplete-entry", notes, bytes = cut.bytes).to_string())),

@@ -15,9 +15,9 @@ use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::transport::system_time;
-use plantao_node_services::join::call_back::{self, Found};
+use plantao_node_services::join::call_back::{self, CallbackResult};
 use plantao_node_services::join::{convert, seeds};
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile, StorageKey, StorageSeal};
 use plantao_node_store::storage::fs::{DataDir, read_bounded, write_durably};
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -142,13 +142,13 @@ async fn check_reachable_from_member(
     let (why, may_come) =
         match call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, token, &SystemEntropy).await
         {
-            Found::Us => return Ok(()),
-            Found::Unknown { why } => {
+            CallbackResult::Us => return Ok(()),
+            CallbackResult::Unknown { why } => {
                 eprintln!("{}", text!("server-warning-member-at-did", peer, at, why));
                 return Ok(());
             }
-            Found::NoName { why } => (why, in_pod || address::is_bare_name(at)),
-            Found::NotUs { why } => (why, in_pod),
+            CallbackResult::NoName { why } => (why, in_pod || address::is_bare_name(at)),
+            CallbackResult::NotUs { why } => (why, in_pod),
         };
     if may_come {
         eprintln!("{}", text!("server-warning-member-at-not-reach", peer, at, why));
@@ -244,7 +244,7 @@ pub(super) fn make_directory(
     seeds::write(&data, &joined.members)?;
     let identity =
         convert::identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
-    let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
     let storage = StorageKey::generate(entropy);
     SlotFile::new(&data.slots(), "storage").store(&Slot::seal_storage(&storage, place, &secret, cost, entropy)?)?;
     let seal = Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, entropy));

@@ -77,7 +77,7 @@ impl ChunkScan {
 }
 
 /// The losses and damage that a command must report about a copy.
-pub(super) struct Lacks {
+pub(super) struct CopyLosses {
     /// Empty unless the operator accepts the loss.
     lost: Vec<Text>,
     damaged: Vec<String>,
@@ -87,7 +87,7 @@ pub(super) struct Lacks {
     outboxes: Vec<(String, usize)>,
 }
 
-impl Lacks {
+impl CopyLosses {
     /// Collects the losses after the last read. Warns of an attacked bucket first, because the attack may explain the error.
     ///
     /// # Errors

@@ -32,14 +32,14 @@ const REPORT_EVERY: Duration = Duration::from_secs(30);
 
 /// A resource that the node needs and that is not available yet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Late {
+enum MissingResource {
     /// No interface has the address that this setting names.
     Address(&'static str, SocketAddr),
     /// The file that this setting names does not exist.
     File(&'static str, PathBuf),
 }
 
-impl fmt::Display for Late {
+impl fmt::Display for MissingResource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Address(key, address) => {
@@ -61,7 +61,7 @@ fn is_here(mut address: SocketAddr) -> bool {
     !matches!(TcpListener::bind(address), Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
-fn find(config: &Config) -> BTreeSet<Late> {
+fn find(config: &Config) -> BTreeSet<MissingResource> {
     let addresses = [
         ("listen.public", Some(config.listen.public)),
         ("listen.admin", Some(config.listen.admin)),
@@ -69,8 +69,9 @@ fn find(config: &Config) -> BTreeSet<Late> {
         ("listen.metrics", config.listen.metrics),
     ];
     let addresses = addresses.into_iter().filter_map(|(key, address)| Some((key, address?)));
-    let addresses =
-        addresses.filter(|(_, address)| !is_here(*address)).map(|(key, address)| Late::Address(key, address));
+    let addresses = addresses
+        .filter(|(_, address)| !is_here(*address))
+        .map(|(key, address)| MissingResource::Address(key, address));
     // An off-site node needs no root key, whatever its configuration says.
     let keyed =
         NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity()).is_ok_and(|identity| identity.keyed);
@@ -83,7 +84,7 @@ fn find(config: &Config) -> BTreeSet<Late> {
         ("slots.root", config.slots.root.as_ref().filter(|_| keyed).and_then(secret)),
     ];
     let missing = |path: &PathBuf| matches!(path.try_exists(), Ok(false));
-    let files = files.into_iter().filter_map(|(key, path)| Some(Late::File(key, path.filter(missing)?)));
+    let files = files.into_iter().filter_map(|(key, path)| Some(MissingResource::File(key, path.filter(missing)?)));
     addresses.chain(files).collect()
 }
 
@@ -153,7 +154,7 @@ mod tests {
         std::fs::create_dir(at("data")).unwrap();
         std::fs::write(at("data/identity"), "x").unwrap();
         let key = at("chave/storage.key");
-        assert_eq!(find(&config), BTreeSet::from([Late::File("slots.storage", key.clone())]));
+        assert_eq!(find(&config), BTreeSet::from([MissingResource::File("slots.storage", key.clone())]));
         let mounted = tokio::spawn(async move {
             sleep(Duration::from_millis(300)).await;
             std::fs::create_dir(key.parent().unwrap()).unwrap();

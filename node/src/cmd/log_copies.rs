@@ -5,7 +5,7 @@ use super::exit;
 use super::inspect::{Output, Report};
 use anyhow::Context;
 use plantao_message::text;
-use plantao_node_store::storage::wal::Survey;
+use plantao_node_store::storage::wal::DamageReport;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
@@ -52,7 +52,7 @@ pub(super) struct Entries {
 }
 
 impl Entries {
-    pub(super) fn of(survey: &Survey) -> Self {
+    pub(super) fn of(survey: &DamageReport) -> Self {
         let mut whole: Vec<Run> = Vec::new();
         for (index, id) in survey.whole() {
             match whole.last_mut() {
@@ -108,7 +108,7 @@ struct Lost {
 }
 
 #[derive(Serialize)]
-struct Found {
+struct LogCopyReport {
     schema_version: u32,
     kind: &'static str,
     nodes: Vec<u64>,
@@ -171,7 +171,7 @@ pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
         writeln!(
             out,
             "{}",
-            serde_json::to_string_pretty(&Found { schema_version: 1, kind: "log_copies", nodes, lost })?
+            serde_json::to_string_pretty(&LogCopyReport { schema_version: 1, kind: "log_copies", nodes, lost })?
         )?;
     } else if lost.is_empty() {
         writeln!(out, "{}", text!("server-no-entry-of-log-lost", count = nodes.len()))?;

@@ -89,7 +89,7 @@ impl Replica {
 
     fn entries(&self) -> Entries {
         let mark = Watermark::open(&self.data().watermark()).unwrap().mark();
-        Entries::of(&Survey::of(&self.data().log(), Some(mark), &*self.seal).unwrap())
+        Entries::of(&DamageReport::of(&self.data().log(), Some(mark), &*self.seal).unwrap())
     }
 }
 

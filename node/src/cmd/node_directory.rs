@@ -41,7 +41,7 @@ pub(super) struct Tail {
 
 /// How much of the log is applied on top of the rows.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reach {
+pub(super) enum ReplayExtent {
     Committed,
     /// Also apply the entries after the known commit index. A node records a commit only with its next sync, so after a crash
     /// these are usually committed too.
@@ -79,11 +79,12 @@ impl NodeDirectory {
     }
 
     /// Returns the rows with the log's newer entries applied in memory, because the rows on disk may lag behind the log.
-    pub(super) fn rows(&self, reach: Reach) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
+    pub(super) fn rows(&self, reach: ReplayExtent) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
         let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
         let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.mark());
         let log = Salvage::of(&self.data.log(), mark, next, &*self.seal).context(Phrase("server-log-cannot-read"))?;
-        while let Some(entry) = log.entries.get(&next).filter(|_| reach == Reach::WholeLog || next < log.committed_end)
+        while let Some(entry) =
+            log.entries.get(&next).filter(|_| reach == ReplayExtent::WholeLog || next < log.committed_end)
         {
             if let Some(payload) = proposal_of(&entry.payload)? {
                 let envelope =

@@ -3,7 +3,7 @@
 use super::archived::{ArchiveArguments, Progress};
 use super::erasures;
 use super::inspect::Output;
-use super::lacks::{ChunkScan, Lacks};
+use super::lacks::{ChunkScan, CopyLosses};
 use plantao_client::import::intake::scratch_directory;
 use plantao_client::time::format_rfc3339;
 use plantao_message::text;
@@ -40,7 +40,7 @@ impl ReplayArguments {
             replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
         let walked = ChunkScan::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
-        let lacks = Lacks::of(&sources, &replayed, &walked)?;
+        let lacks = CopyLosses::of(&sources, &replayed, &walked)?;
 
         let (counts, time) =
             (Counts::without_erased(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());

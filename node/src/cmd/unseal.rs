@@ -3,14 +3,14 @@
 
 use super::ConfigArguments;
 use super::console::Console;
-use super::node_directory::{NodeDirectory, Reach};
+use super::node_directory::{NodeDirectory, ReplayExtent};
 use anyhow::{Context, ensure};
 use plantao_client::text_file;
 use plantao_domain::rows;
 use plantao_message::{Phrase, text};
 use plantao_node_app::app::{passphrase_cost, slot_secret};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile};
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_text::say;
@@ -72,7 +72,7 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let (secret, cost) = (slot_secret(&config, source)?, passphrase_cost(&config)?);
     let phrase =
         paper(arguments.recovery_file.as_deref(), Phrase("server-add-recovery-file-file").local(), Console::current())?;
-    let (view, _) = node.rows(Reach::WholeLog)?;
+    let (view, _) = node.rows(ReplayExtent::WholeLog)?;
     let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
     let root = Slot::decode(&slot.0)?
         .open_recovery(identity.cluster, &phrase)
@@ -90,7 +90,7 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
         SlotFile::new(&slots, if held.is_some_and(|held| held.id() != root.id()) { "root-next" } else { "root" });
     // The new slot gets a higher serial than the old one, so it always wins. An unreadable old slot is replaced.
     let before = file.load().map_or(0, |loaded| loaded.slot.place().serial);
-    let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };
     file.store(&Slot::seal_root(&root, place, &secret, cost, &SystemEntropy)?)?;
     writeln!(
         std::io::stdout().lock(),

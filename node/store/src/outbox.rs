@@ -162,7 +162,7 @@ impl OutboxFiles {
         for directory in self.directories() {
             match read(directory, &name.to_string()).map(&open) {
                 Ok(Some(opened)) => return Ok(Some(opened)),
-                Err(error) if !is_lasting(&error) => passing = Some(error),
+                Err(error) if !is_permanent(&error) => passing = Some(error),
                 Ok(None) | Err(_) => {}
             }
         }
@@ -235,7 +235,8 @@ impl OutboxFiles {
     }
 
     fn write_in(&self, directory: &Path, name: &str, bytes: &[u8]) -> Result<(), FsError> {
-        let (temporary, path) = (directory.join(format!("{name}{TEMPORARY_SUFFIX}")), directory.join(name));
+        let temporary = directory.join(format!("{name}{TEMPORARY_SUFFIX}"));
+        let path = directory.join(name);
         let observe = |tell: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(tell);
         let mut options = std::fs::OpenOptions::new();
         let opened = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
@@ -269,7 +270,7 @@ fn read(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
 }
 
 /// Whether a read error is permanent. A bad sector counts as permanent, so that the other requests do not wait for it.
-fn is_lasting(error: &FsError) -> bool {
+fn is_permanent(error: &FsError) -> bool {
     match error {
         FsError::Io { source, .. } => {
             error.is_not_found() || source.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error())

@@ -107,7 +107,7 @@ pub(super) mod double_file {
 pub(super) mod watermark {
     use super::*;
     use plantao_node_store::storage::wal::{Ballot, EntryId};
-    use plantao_node_store::storage::watermark::{LogIdentity, Mark, Watermark};
+    use plantao_node_store::storage::watermark::{LogIdentity, SyncedPosition, Watermark};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let directory = tempfile::tempdir().unwrap();
@@ -116,7 +116,7 @@ pub(super) mod watermark {
         let new = std::fs::read(&path).unwrap();
         let id = |index| EntryId { term: 2, node: 1, index };
         let vote = Some(Ballot { term: 2, node: 1, committed: true });
-        watermark.write(Mark { last: Some(id(9)), purged: Some(id(4)), vote }).unwrap();
+        watermark.write(SyncedPosition { last: Some(id(9)), purged: Some(id(4)), vote }).unwrap();
         vec![new, std::fs::read(&path).unwrap()]
     }
 

@@ -117,7 +117,7 @@ pub(super) mod slot {
     use super::*;
     use plantao_node_store::crypto::keys::{RootKey, StorageKey};
     use plantao_node_store::crypto::slot_source::SlotSecret;
-    use plantao_node_store::crypto::slots::{PassphraseCost, Slot, SlotPlace};
+    use plantao_node_store::crypto::slots::{PassphraseCost, Slot, SlotOwner};
 
     const BODY_BYTES: usize = 214;
 
@@ -128,7 +128,7 @@ pub(super) mod slot {
     fn slots() -> &'static [Vec<u8>; 2] {
         static SLOTS: OnceLock<[Vec<u8>; 2]> = OnceLock::new();
         SLOTS.get_or_init(|| {
-            let place = SlotPlace { cluster: CLUSTER, node: NodeId(3), serial: 1 };
+            let place = SlotOwner { cluster: CLUSTER, node: NodeId(3), serial: 1 };
             let cost = PassphraseCost::cheap_for_tests();
             let root = Slot::seal_root(&RootKey::generate(&Fixed), place, &secret(), cost, &Fixed).unwrap();
             let storage = Slot::seal_storage(&StorageKey::generate(&Fixed), place, &secret(), cost, &Fixed).unwrap();

@@ -20,7 +20,7 @@ const TOKENS_MAX: usize = 1_024;
 
 pub(crate) struct Access {
     /// The cached context of each token, by the token's digest.
-    known: Mutex<HashMap<[u8; 32], Known>>,
+    known: Mutex<HashMap<[u8; 32], CachedAccess>>,
     requests: Lanes,
     /// Limits requests whose secret or token the node has yet to verify, by the program that they claim to be.
     pub(super) strangers: Lanes,
@@ -32,7 +32,7 @@ pub(crate) struct Access {
 }
 
 #[derive(Clone)]
-struct Known {
+struct CachedAccess {
     surroundings: Arc<ProgramContext>,
     asked: Instant,
 }
@@ -51,7 +51,12 @@ impl Default for Access {
 }
 
 impl Access {
-    pub(super) async fn admit(&self, nodes: &Cluster, token: &str, base: String) -> Result<(Program, Turn), Issue> {
+    pub(super) async fn admit(
+        &self,
+        nodes: &Cluster,
+        token: &str,
+        base: String,
+    ) -> Result<(Program, QueuePermits), Issue> {
         let (cluster, digest) = (nodes.with_token(token).ok_or_else(Issue::no_token)?, sha256_of(token.as_bytes()));
         let remembered = self.known().get(&digest).cloned();
         let mut known = match remembered {
@@ -68,7 +73,7 @@ impl Access {
         Ok((Program { cluster, surroundings: known.surroundings, base }, turn))
     }
 
-    async fn ask(&self, cluster: &Cluster, digest: [u8; 32]) -> Result<Known, Issue> {
+    async fn ask(&self, cluster: &Cluster, digest: [u8; 32]) -> Result<CachedAccess, Issue> {
         let surroundings = match ProgramContext::ask(cluster).await {
             Err(issue) if matches!(issue.status, 400 | 401) => {
                 self.known().remove(&digest);
@@ -81,12 +86,12 @@ impl Access {
             let oldest = all.values().map(|known| known.asked).min();
             all.retain(|_, known| Some(known.asked) != oldest);
         }
-        let known = Known { surroundings, asked: Instant::now() };
+        let known = CachedAccess { surroundings, asked: Instant::now() };
         all.insert(digest, known.clone());
         Ok(known)
     }
 
-    fn known(&self) -> MutexGuard<'_, HashMap<[u8; 32], Known>> {
+    fn known(&self) -> MutexGuard<'_, HashMap<[u8; 32], CachedAccess>> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -100,14 +105,14 @@ pub(super) struct Lanes {
 }
 
 /// A permit of the program's queue and a shared permit. Dropping the value releases both.
-pub(super) type Turn = [OwnedSemaphorePermit; 2];
+pub(super) type QueuePermits = [OwnedSemaphorePermit; 2];
 
 impl Lanes {
     fn new(turns_of_each: usize, turns_of_all: usize, advice: &'static str) -> Self {
         Self { own: Mutex::default(), turns_of_each, shared: Arc::new(Semaphore::new(turns_of_all)), advice }
     }
 
-    pub(super) async fn enter(&self, program: &[u8]) -> Result<Turn, Issue> {
+    pub(super) async fn enter(&self, program: &[u8]) -> Result<QueuePermits, Issue> {
         let busy =
             || Issue::new(429, "too many of your requests are under way, and this one was not done", self.advice);
         let Some(lane) = self.lane(program) else {

@@ -4,7 +4,7 @@ use super::issue::Issue;
 use super::program::Program;
 use super::query::Query;
 use super::reply::Reply;
-use super::search::Found;
+use super::search::SearchPage;
 use crate::fields::id_text;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
@@ -39,7 +39,7 @@ pub(super) async fn read(program: &Program, kind: LabelKind, id: Id) -> Result<R
 }
 
 /// A program of one unit lists only that unit's entries. It can read others by id, as its bookings may name a guest professional.
-pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query: &Query) -> Result<Found, Issue> {
+pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query: &Query) -> Result<SearchPage, Issue> {
     let (id, words, page) = (query.id("_id", name, Some(kind))?, fold(&query.text("name")?), query.page()?);
     let mut found = all(program, kind).await?;
     found.retain(|one| if id.is_empty() { program.unit().is_none_or(|own| own == one.unit) } else { one.id == id });
@@ -50,7 +50,7 @@ pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query
     found.truncate(page.size as usize);
     let next = found.last().filter(|_| has_more).map(|last| last.id.clone()).unwrap_or_default();
     let resources = found.into_iter().map(|one| (format!("{name}/{}", id_text(&one.id)), one.resource)).collect();
-    Ok(Found { resources, next, total, ..Found::default() })
+    Ok(SearchPage { resources, next, total, ..SearchPage::default() })
 }
 
 /// Returns all entries of this kind, in the order of their ids.

@@ -23,7 +23,7 @@ const EMPTY_PAGES_MAX: usize = 100;
 
 /// One page of search results.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct SearchPage {
     /// Each resource's `TYPE/ID` and JSON. The JSON is empty if the resource is gone.
     pub(super) resources: Vec<(String, String)>,
     pub(super) next: Bytes,
@@ -124,7 +124,7 @@ fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issu
     }))
 }
 
-async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<Found, Issue> {
+async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<SearchPage, Issue> {
     query.allow_with_paging(&["_id"])?;
     let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: query.id("_id", kind, None)? });
     let mut objects =
@@ -132,10 +132,10 @@ async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<Found, Is
     objects.retain(|one| one.content.is_some());
     let total = Some(u32::from(!objects.is_empty()));
     objects.truncate(query.page()?.size as usize);
-    Ok(Found { total, resources: resources(program, objects), ..Found::default() })
+    Ok(SearchPage { total, resources: resources(program, objects), ..SearchPage::default() })
 }
 
-async fn select(program: &Program, selection: Selection, query: &Query) -> Result<Found, Issue> {
+async fn select(program: &Program, selection: Selection, query: &Query) -> Result<SearchPage, Issue> {
     let v1::Page { size, token } = query.page()?;
     let ask = |token| {
         let page = Some(v1::Page { size, token });
@@ -167,7 +167,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
         incomplete
             .map(|id| format!("Your copy of the chart of Patient/{id} may be incomplete. Its $everything says why.")),
     );
-    Ok(Found {
+    Ok(SearchPage {
         resources: resources(program, page.objects),
         next: page.next_page_token,
         // Stock clients drop the warning, and would take a total of 0 for "no allergy".
@@ -187,7 +187,7 @@ fn resources(program: &Program, objects: Vec<v1::Selected>) -> Vec<(String, Stri
     objects.into_iter().filter_map(resource).collect()
 }
 
-impl Found {
+impl SearchPage {
     fn searchset(&self, program: &Program, path: &str, query: &Query) -> Result<Reply, Issue> {
         let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
             entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)

@@ -126,7 +126,7 @@ pub(super) async fn histories_of(
     Ok(found)
 }
 
-fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::Found>) -> Row {
+fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::PatientMatch>) -> Row {
     let deed = match last.action.as_str() {
         "merge" => "Cadastros unidos",
         "separate" => "Cadastros separados",
@@ -134,13 +134,13 @@ fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&
         _ if change.version_before == 0 => "Novo cadastro",
         _ => "Cadastro alterado",
     };
-    let details = patient.map(|patients::Found { who, name, .. }| {
+    let details = patient.map(|patients::PatientMatch { who, name, .. }| {
         let civil_name = if who.name == *name { String::new() } else { format!("Nome civil: {}", who.name) };
         let cpf = if who.cpf.is_empty() { String::new() } else { format!("CPF {}", who.cpf) };
         history::joined(&[&civil_name, &words::about(who), &cpf, &who.email])
     });
     let href = format!("/paciente?id={}", id_text(&last.patient_id));
-    let is_provisional = patient.is_some_and(patients::Found::is_provisional);
+    let is_provisional = patient.is_some_and(patients::PatientMatch::is_provisional);
     Row { href, deed: deed.to_owned(), details: Vec::from_iter(details), is_provisional, ..Row::default() }
 }
 

@@ -9,8 +9,8 @@ use super::held::Held;
 use super::notes::{self, Note};
 use super::other_data::ImportedColumns;
 use super::patient_header::{Header, Tab};
-use super::patient_visits::{Visits, Wanted};
-use super::patients::{self, Found};
+use super::patient_visits::{BookingLimits, Visits};
+use super::patients::{self, PatientMatch};
 use super::places::Places;
 use super::record::{self, Entry};
 use super::separation;
@@ -30,7 +30,7 @@ use plantao_client::time::format_rfc3339;
 use plantao_message::code;
 use plantao_proto::public::v1;
 
-const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
+const VISITS: BookingLimits = BookingLimits { coming: 4, past: 0, has_cancelled: false };
 /// A note's time may lie this far in the future, because the user's clock and this server's may differ.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
 /// For this long, a resubmitted note keeps the time of its first submission.
@@ -41,7 +41,7 @@ const SENT_MS_MAX: i64 = 60 * 60_000;
 struct Chart<'a> {
     fields: &'a Fields,
     header: Header<'a>,
-    patient: &'a Found,
+    patient: &'a PatientMatch,
     /// The booking that *Salvar e concluir* closes.
     unfinished: Option<&'a str>,
     top: Top,
@@ -61,7 +61,7 @@ struct Chart<'a> {
 #[template(path = "emergency.html")]
 struct Closed<'a> {
     visit: &'a StaffRequest,
-    patient: &'a Found,
+    patient: &'a PatientMatch,
 }
 
 pub(super) async fn show(mut visit: StaffRequest) -> Answer {

@@ -40,7 +40,7 @@ struct Newest {
 }
 
 impl<'a> Cards<'a> {
-    pub(super) async fn of(visit: &'a StaffRequest, found: &super::patients::Found) -> Self {
+    pub(super) async fn of(visit: &'a StaffRequest, found: &super::patients::PatientMatch) -> Self {
         let (patient, duplicates) = (&found.stored.id, found.duplicates());
         let consents =
             v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };

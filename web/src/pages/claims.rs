@@ -4,7 +4,7 @@ use plantao_proto::public::v1;
 use plantao_text::claims::{self, Claim};
 use plantao_text::{Lang, span};
 
-pub(super) struct Shown {
+pub(super) struct ClaimView {
     pub(super) tone: &'static str,
     pub(super) label: &'static str,
     pub(super) title: &'static str,
@@ -14,7 +14,7 @@ pub(super) struct Shown {
     pub(super) brief: String,
 }
 
-impl Shown {
+impl ClaimView {
     /// Returns `None` for a kind of claim that only a newer release knows.
     pub(super) fn of(claim: &v1::Claim) -> Option<Self> {
         let (kind, why) = (Claim::named(&claim.kind)?, Lang::PtBr.say(claim.why()));

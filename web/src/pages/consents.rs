@@ -1,7 +1,7 @@
 //! *Termos*: a patient's consents with their signed forms. Professionals record them, and the data protection officer reads them.
 //! Any staff member whom the patient may ask can revoke a consent, and sees only its purposes and dates to do so.
 
-use super::files::{self, Shown};
+use super::files::{self, FileView};
 use super::patient_header::{Header, Tab};
 use super::patients;
 use crate::call::Answer;
@@ -46,7 +46,7 @@ struct Row {
     period: String,
     state: &'static str,
     tone: &'static str,
-    terms: Vec<Shown>,
+    terms: Vec<FileView>,
     /// The titles of the files that are embedded in the consent's document.
     inline_terms: Vec<String>,
     /// Only the unit that owns a consent can attach its signed form. The patient may revoke the consent in any unit.
@@ -144,7 +144,7 @@ impl Row {
         Self {
             id: id_text(&consent.id),
             purposes: captions(&consent),
-            terms: documents.iter().filter(is_its_term).map(|file| Shown::of(visit, file.clone())).collect(),
+            terms: documents.iter().filter(is_its_term).map(|file| FileView::of(visit, file.clone())).collect(),
             inline_terms: Summary::of("", &consent.document, 0, &visit.zone)
                 .files
                 .into_iter()

@@ -65,7 +65,7 @@ fn alive(mut who: v1::Demographics) -> v1::Demographics {
     v1::Demographics { death: Some(String::new()), ..who }
 }
 
-async fn amend(visit: &StaffRequest, patient: &patients::Found, who: v1::Demographics) -> Result<(), Problem> {
+async fn amend(visit: &StaffRequest, patient: &patients::PatientMatch, who: v1::Demographics) -> Result<(), Problem> {
     let (patient_id, seen_version) = (patient.stored.id.clone(), patient.stored.version);
     let request = v1::AmendPatientRequest { header: None, patient_id, seen_version, demographics: Some(who) };
     visit.note(visit.cluster.amend_patient(request).await?);

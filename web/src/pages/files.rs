@@ -23,7 +23,7 @@ use plantao_text::Lang;
 const PAGE_SIZE: u32 = 200;
 
 /// A file as the templates show it.
-pub(super) struct Shown {
+pub(super) struct FileView {
     pub(super) id: String,
     pub(super) stored: v1::Image,
     pub(super) kind: String,
@@ -39,7 +39,7 @@ pub(super) struct Shown {
     pub(super) withdrawal: String,
 }
 
-impl Shown {
+impl FileView {
     pub(super) fn of(visit: &StaffRequest, file: v1::File) -> Self {
         let stored = file.stored.unwrap_or_default();
         let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
@@ -143,7 +143,7 @@ pub(super) fn cluster_of_keeper(visit: &StaffRequest) -> Result<Cluster, Problem
 
 /// One page of a list, newest first.
 pub(super) struct List {
-    pub(super) files: Vec<Shown>,
+    pub(super) files: Vec<FileView>,
     pub(super) are_withdrawn: bool,
     /// The suffix that turns the first page's URL into the next page's. Empty on the last page.
     pub(super) older: String,
@@ -160,7 +160,7 @@ impl List {
             token if token.is_empty() => token,
             token => format!("&antes={token}{}", if withdrawn { "&retirados=1" } else { "" }),
         };
-        let files = list.files.into_iter().map(|file| Shown::of(visit, file)).collect();
+        let files = list.files.into_iter().map(|file| FileView::of(visit, file)).collect();
         Ok(Self { files, are_withdrawn: withdrawn, older })
     }
 }

@@ -21,7 +21,7 @@ const RANGE_BYTES: u32 = 4 << 20;
 const PIXELS_MAX: u64 = 110_000_000;
 
 /// A file whose first range has arrived.
-struct Opened {
+struct OpenedFile {
     cluster: Cluster,
     request: v1::ReadImageRequest,
     header: v1::ImageHeader,
@@ -32,7 +32,7 @@ struct Opened {
 pub(super) async fn send(visit: StaffRequest) -> Answer {
     let fields = &visit.call.fields;
     let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
-    let opened = Opened::of(&visit, variant).await?;
+    let opened = OpenedFile::of(&visit, variant).await?;
     Ok(match harmless_picture(&opened.first) {
         Some(media_type) => {
             // A picture opened in its own tab has no script to lock it, so a `Refresh` header does that after the idle timeout.
@@ -48,7 +48,7 @@ pub(super) async fn send(visit: StaffRequest) -> Answer {
 
 /// `/arquivo`: any file as a download.
 pub(super) async fn download(visit: StaffRequest) -> Answer {
-    Ok(Opened::of(&visit, ImageVariant::Original).await?.download())
+    Ok(OpenedFile::of(&visit, ImageVariant::Original).await?.download())
 }
 
 fn harmless_picture(head: &[u8]) -> Option<MediaType> {
@@ -58,7 +58,7 @@ fn harmless_picture(head: &[u8]) -> Option<MediaType> {
     ((size.width as u64).saturating_mul(size.height as u64) <= PIXELS_MAX).then_some(media_type)
 }
 
-impl Opened {
+impl OpenedFile {
     async fn of(visit: &StaffRequest, variant: ImageVariant) -> Result<Self, Problem> {
         let request = v1::ReadImageRequest {
             read: Some(LOCAL),

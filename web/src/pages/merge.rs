@@ -1,6 +1,6 @@
 //! *Juntar cadastros*: the manager finds a second registration of a patient, compares the two, and merges or separates them.
 
-use super::patients::{self, Found};
+use super::patients::{self, PatientMatch};
 use super::words;
 use crate::call::Answer;
 use crate::fields::Fields;
@@ -17,15 +17,15 @@ use plantao_proto::public::v1::find_patients_request::By;
 #[template(path = "merge_search.html")]
 struct Search<'a> {
     fields: &'a Fields,
-    main: Found,
-    candidates: Vec<Found>,
+    main: PatientMatch,
+    candidates: Vec<PatientMatch>,
 }
 
 #[derive(Template)]
 #[template(path = "merge.html")]
 pub(super) struct Comparison {
-    pub(super) main: Found,
-    pub(super) other: Found,
+    pub(super) main: PatientMatch,
+    pub(super) other: PatientMatch,
 }
 
 impl Comparison {

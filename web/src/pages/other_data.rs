@@ -2,7 +2,7 @@
 //! only in the chart until somebody declares that it is not. That decision covers the column in all patients of its source.
 
 use super::patient_visits::Visits;
-use super::patients::{self, Found};
+use super::patients::{self, PatientMatch};
 use crate::call::Answer;
 use crate::problem::Problem;
 use crate::visit::StaffRequest;
@@ -35,7 +35,7 @@ pub(super) struct ImportedColumns {
 }
 
 /// The facts of a registration that reception may read, and whether it has others.
-pub(super) async fn for_the_desk(visit: &StaffRequest, registration: &Found) -> (Vec<Fact>, bool) {
+pub(super) async fn for_the_desk(visit: &StaffRequest, registration: &PatientMatch) -> (Vec<Fact>, bool) {
     let all = readable::other_data(&registration.own().document);
     let (count, open) = (all.len(), open_titles(visit, registration, &all).await);
     let shown: Vec<Fact> = all.into_iter().filter(|fact| is_plain(fact) || is_open(fact, &open)).collect();
@@ -63,7 +63,7 @@ impl ImportedColumns {
         Vec::from_iter(texts.map(|Fact { label, value }| format!("{label}: {value}"))).join(" · ")
     }
 
-    pub(super) async fn of(visit: &StaffRequest, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
+    pub(super) async fn of(visit: &StaffRequest, patient: &PatientMatch, visits: &Visits) -> Result<Self, Problem> {
         let mut duplicates = Vec::new();
         for id in &patient.stored.duplicate_ids {
             match patients::registration(visit, id.clone(), 0).await {
@@ -98,7 +98,7 @@ fn is_open(fact: &Fact, open: &[String]) -> bool {
 }
 
 /// Returns the titles of the columns that were declared not clinical. Returns none if the node does not answer.
-async fn open_titles(visit: &StaffRequest, registration: &Found, facts: &[Fact]) -> Vec<String> {
+async fn open_titles(visit: &StaffRequest, registration: &PatientMatch, facts: &[Fact]) -> Vec<String> {
     if facts.iter().all(is_plain) {
         return Vec::new();
     }

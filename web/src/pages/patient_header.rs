@@ -1,7 +1,7 @@
 //! The top of every page about one patient: who it is, and the tabs that the person's role may open.
 
 use super::patient_visits::Today;
-use super::patients::Found;
+use super::patients::PatientMatch;
 use super::words;
 use crate::visit::StaffRequest;
 use askama::Template;
@@ -30,13 +30,13 @@ const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
 #[template(path = "patient_header.html")]
 pub(super) struct Header<'a> {
     visit: &'a StaffRequest,
-    patient: &'a Found,
+    patient: &'a PatientMatch,
     current: Tab,
     today: Option<&'a Today>,
 }
 
 impl<'a> Header<'a> {
-    pub(super) fn new(visit: &'a StaffRequest, patient: &'a Found, current: Tab) -> Self {
+    pub(super) fn new(visit: &'a StaffRequest, patient: &'a PatientMatch, current: Tab) -> Self {
         Self { visit, patient, current, today: None }
     }
 

@@ -1,6 +1,6 @@
 //! Reads all patients that a list names, concurrently.
 
-use super::patients::{self, Found};
+use super::patients::{self, PatientMatch};
 use crate::problem::Problem;
 use crate::visit::StaffRequest;
 use axum::body::Bytes;
@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Each audited read waits for a disk write, and concurrent reads share one write.
 pub(super) const READS_AT_ONCE: usize = 32;
 
-pub(super) struct PatientList(BTreeMap<Bytes, Found>);
+pub(super) struct PatientList(BTreeMap<Bytes, PatientMatch>);
 
 impl PatientList {
     /// An empty id stands for no patient.
@@ -29,7 +29,7 @@ impl PatientList {
         Ok(Self(found))
     }
 
-    pub(super) fn get(&self, id: &Bytes) -> Option<&Found> {
+    pub(super) fn get(&self, id: &Bytes) -> Option<&PatientMatch> {
         self.0.get(id)
     }
 

@@ -22,7 +22,7 @@ use plantao_proto::public::v1::{self, AppointmentState};
 const REACH_MS: i64 = 100 * 365 * 86_400_000;
 
 /// How many bookings a page shows. The service of each is an audited read.
-pub(super) struct Wanted {
+pub(super) struct BookingLimits {
     pub(super) coming: usize,
     pub(super) past: usize,
     pub(super) has_cancelled: bool,
@@ -77,7 +77,7 @@ impl Visits {
         visit: &StaffRequest,
         places: &Places,
         patient: &Bytes,
-        wanted: Wanted,
+        wanted: BookingLimits,
     ) -> Result<Self, Problem> {
         let lists =
             try_join_all(visit.units.iter().map(|unit| in_unit(visit, unit, patient)).collect::<Vec<_>>()).await?;

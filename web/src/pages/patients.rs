@@ -17,7 +17,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 
 #[derive(Clone)]
-pub(super) struct Found {
+pub(super) struct PatientMatch {
     pub(super) id: String,
     /// The social name, or else the civil one.
     pub(super) name: String,
@@ -29,7 +29,7 @@ pub(super) struct Found {
 
 #[derive(Default)]
 pub(super) struct Matches {
-    pub(super) found: Vec<Found>,
+    pub(super) found: Vec<PatientMatch>,
     pub(super) has_more: bool,
     pub(super) is_approximate: bool,
 }
@@ -97,12 +97,12 @@ pub(super) async fn find_typed(visit: &mut StaffRequest) -> Result<Matches, Prob
 
 pub(super) async fn find(visit: &StaffRequest, by: By) -> Result<Matches, Error> {
     let answer = visit.cluster.find_patients(v1::FindPatientsRequest { read: Some(LOCAL), by: Some(by) }).await?;
-    let found = answer.patients.into_iter().map(Found::from).collect();
+    let found = answer.patients.into_iter().map(PatientMatch::from).collect();
     Ok(Matches { found, has_more: answer.more, is_approximate: answer.approximate })
 }
 
 /// Reads a patient. The id of a merged registration resolves to the main registration.
-pub(super) async fn get(visit: &StaffRequest, id: Bytes) -> Result<Found, Problem> {
+pub(super) async fn get(visit: &StaffRequest, id: Bytes) -> Result<PatientMatch, Problem> {
     let patient = registration(visit, id, 0).await?;
     if patient.stored.merged_into_id.is_empty() {
         return Ok(patient);
@@ -111,9 +111,13 @@ pub(super) async fn get(visit: &StaffRequest, id: Bytes) -> Result<Found, Proble
 }
 
 /// Reads exactly this registration, even if it was merged into another. Version 0 is the current version.
-pub(super) async fn registration(visit: &StaffRequest, patient_id: Bytes, version: u32) -> Result<Found, Problem> {
+pub(super) async fn registration(
+    visit: &StaffRequest,
+    patient_id: Bytes,
+    version: u32,
+) -> Result<PatientMatch, Problem> {
     let answer = visit.cluster.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id, version }).await?;
-    answer.patient.map(Found::from).ok_or_else(Problem::not_found)
+    answer.patient.map(PatientMatch::from).ok_or_else(Problem::not_found)
 }
 
 /// Returns the link for a found patient. If the search started from a free slot, the link continues to the booking.
@@ -125,7 +129,7 @@ pub(super) fn href(fields: &Fields, id: &str) -> String {
     }
 }
 
-impl Found {
+impl PatientMatch {
     /// The ids of the registrations that are merged into this one, for forms and for `tab.js`.
     pub(super) fn duplicates(&self) -> String {
         Vec::from_iter(self.stored.duplicate_ids.iter().map(|id| id_text(id))).join(" ")
@@ -146,7 +150,7 @@ impl Found {
     }
 }
 
-impl From<v1::Patient> for Found {
+impl From<v1::Patient> for PatientMatch {
     fn from(stored: v1::Patient) -> Self {
         let who = shown(&stored);
         Self { id: id_text(&stored.id), name: called(&who).to_owned(), who, stored }

@@ -1,6 +1,6 @@
 //! *Fotos*: a patient's images by visit, and the upload form. If there is no valid consent, the same form records one.
 
-use super::files::{self, List, Shown};
+use super::files::{self, FileView, List};
 use super::patient_header::{Header, Tab};
 use super::{consents, history, patient_visits, patients};
 use crate::call::Answer;
@@ -36,7 +36,7 @@ struct Gallery<'a> {
 struct Group<'a> {
     title: String,
     services: String,
-    files: Vec<&'a Shown>,
+    files: Vec<&'a FileView>,
 }
 
 /// The upload form, which is part of the gallery and of the chart. `camera.js` drives it.
@@ -63,7 +63,7 @@ impl Group<'_> {
 impl Gallery<'_> {
     /// Groups the photographs by day, newest first.
     fn groups(&self) -> Vec<Group<'_>> {
-        let mut days = BTreeMap::<Date, Vec<&Shown>>::new();
+        let mut days = BTreeMap::<Date, Vec<&FileView>>::new();
         for file in self.list.files.iter().rev() {
             days.entry(self.visit.zone.day(file.stored.taken_ms)).or_default().push(file);
         }

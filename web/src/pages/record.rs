@@ -144,7 +144,7 @@ pub(super) fn unsaved(visit: &StaffRequest) -> Answer {
     visit.page("Pacientes", &Unsaved { fields: &visit.call.fields })
 }
 
-async fn read(visit: &StaffRequest) -> Result<(patients::Found, Entry, Vec<Entry>), Problem> {
+async fn read(visit: &StaffRequest) -> Result<(patients::PatientMatch, Entry, Vec<Entry>), Problem> {
     let current = version(visit, 0).await?;
     let head = current.head.clone().unwrap_or_default();
     let newest = number(&head);

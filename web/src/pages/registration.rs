@@ -1,8 +1,8 @@
 //! *Cadastro*: registering and correcting a patient, beside the patient's bookings and merged registrations.
 
 use super::patient_header::{Header, Tab};
-use super::patient_visits::{Visits, Wanted};
-use super::patients::{self, Found, Matches};
+use super::patient_visits::{BookingLimits, Visits};
+use super::patients::{self, Matches, PatientMatch};
 use super::places::Places;
 use super::words;
 use crate::call::Answer;
@@ -30,7 +30,7 @@ const FIELDS: [(&str, &str); 6] = [
     ("telefones", "Telefones"),
     ("email", "E-mail"),
 ];
-const VISITS: Wanted = Wanted { coming: 24, past: 8, has_cancelled: true };
+const VISITS: BookingLimits = BookingLimits { coming: 24, past: 8, has_cancelled: true };
 
 #[derive(Template)]
 #[template(path = "new_patient.html")]
@@ -47,10 +47,10 @@ struct Known<'a> {
     visit: &'a StaffRequest,
     fields: &'a Fields,
     header: Header<'a>,
-    patient: &'a Found,
-    duplicates: &'a [Found],
+    patient: &'a PatientMatch,
+    duplicates: &'a [PatientMatch],
     /// The registration that the form corrects: the main one, or a duplicate.
-    edited: &'a Found,
+    edited: &'a PatientMatch,
     /// The extra data that another program stored with the edited registration.
     other_data: Vec<Fact>,
     /// The registration has further extra data, which is hidden because it may be clinical.

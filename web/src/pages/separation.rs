@@ -51,7 +51,7 @@ pub(super) fn has_warning(gaps: &[v1::Gap]) -> bool {
 }
 
 /// Describes a patient by more than the name, because people who were merged by mistake often have the same name.
-fn who(patient: &patients::Found) -> String {
+fn who(patient: &patients::PatientMatch) -> String {
     let v1::Demographics { birth_date, phones, .. } = &patient.who;
     let born = (!birth_date.is_empty()).then(|| format!("nascimento {}", readable::day(birth_date)));
     let facts = Vec::from_iter(born.into_iter().chain(phones.first().map(|number| readable::phone(number))));

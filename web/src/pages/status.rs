@@ -1,7 +1,7 @@
 //! The status page *Posso atender?*, and the heartbeat that keeps open pages up to date.
 
 use super::chart_top::current_digest;
-use super::claims::Shown;
+use super::claims::ClaimView;
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
 use crate::door::{self, Browser};
@@ -33,10 +33,10 @@ struct Status<'a> {
 
 impl Status<'_> {
     /// Returns the claims that this server saves and that staff reach it. In an outage, the headline is newer and replaces them.
-    fn claims(&self) -> Vec<Shown> {
+    fn claims(&self) -> Vec<ClaimView> {
         let is_shown = self.sight.works_fully() && self.call.through().is_none() && !self.call.is_outside();
         let all = self.call.app.address.claims();
-        all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(Shown::of).collect()
+        all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(ClaimView::of).collect()
     }
 
     /// Describes the progress of the running backup.

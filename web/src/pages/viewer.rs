@@ -1,6 +1,6 @@
 //! One photograph or document, or two photographs to compare, on a page that names the patient and locks like any other.
 
-use super::files::Shown;
+use super::files::FileView;
 use super::patient_header::{Header, Tab};
 use super::patients;
 use crate::call::Answer;
@@ -22,7 +22,7 @@ struct Viewer {
     /// The address of the list that these files are in.
     list: String,
     /// The files shown, oldest first.
-    files: Vec<Shown>,
+    files: Vec<FileView>,
     /// Ids of the neighbours of a single photograph.
     earlier: Option<String>,
     later: Option<String>,
@@ -70,15 +70,16 @@ pub(super) async fn show(visit: StaffRequest) -> Answer {
     // Only files of that list are shown, so no picture stands under the name of another patient.
     let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
     let listed: Vec<v1::File> = visit.cluster.files(request).try_collect().await?;
-    let all: Vec<Shown> = listed.into_iter().map(|file| Shown::of(&visit, file)).filter(|file| file.may_open).collect();
+    let all: Vec<FileView> =
+        listed.into_iter().map(|file| FileView::of(&visit, file)).filter(|file| file.may_open).collect();
     let place = all.iter().position(|file| file.stored.id == first.id).filter(|_| opened.len() == 1 && !is_document);
     let neighbour = |step| Some(all.get(place?.checked_add_signed(step)?)?.id.clone());
     let (earlier, later) = (neighbour(-1), neighbour(1));
-    let with_remarks = |file: Shown| {
+    let with_remarks = |file: FileView| {
         let stored = opened.iter().find(|image| image.id == file.stored.id)?.clone();
-        Some(Shown { stored: v1::Image { replaced_by_id: file.stored.replaced_by_id.clone(), ..stored }, ..file })
+        Some(FileView { stored: v1::Image { replaced_by_id: file.stored.replaced_by_id.clone(), ..stored }, ..file })
     };
-    let mut files: Vec<Shown> = all.into_iter().filter_map(with_remarks).collect();
+    let mut files: Vec<FileView> = all.into_iter().filter_map(with_remarks).collect();
     // Photographs with a typed date have no order within their day.
     files.sort_by_key(|file| (visit.zone.day(file.stored.taken_ms), file.stored.kind != "before"));
     if files.len() != opened.len() {

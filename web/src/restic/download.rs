@@ -1,6 +1,6 @@
 //! Serves restic's lists and files. An error midway aborts the response, so restic never takes a part for the whole.
 
-use super::request::Wanted;
+use super::request::RequestedRange;
 use super::{Refusal, Repository};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode};
@@ -63,9 +63,9 @@ impl Repository {
     }
 
     pub(super) async fn download(self, file: v1::RepositoryFile, headers: &HeaderMap) -> Result<Response, Refusal> {
-        let asked = headers.get("range").and_then(|range| Wanted::parse(range.to_str().ok()?));
-        let wanted = match asked.unwrap_or(Wanted::Between(0, u64::MAX)) {
-            last @ Wanted::Last(_) => last.within(self.clone().read(file.clone(), 0, 0).await?.bytes),
+        let asked = headers.get("range").and_then(|range| RequestedRange::parse(range.to_str().ok()?));
+        let wanted = match asked.unwrap_or(RequestedRange::Between(0, u64::MAX)) {
+            last @ RequestedRange::Last(_) => last.within(self.clone().read(file.clone(), 0, 0).await?.bytes),
             between => between.within(u64::MAX),
         };
         let first = self.clone().read(file.clone(), wanted.start, wanted.end - wanted.start).await?;

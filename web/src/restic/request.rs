@@ -79,13 +79,13 @@ pub(super) fn login(headers: &HeaderMap) -> Option<(String, String)> {
 
 /// The one range that a request asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Wanted {
+pub(super) enum RequestedRange {
     /// From the first offset up to the second, which may lie past the end.
     Between(u64, u64),
     Last(u64),
 }
 
-impl Wanted {
+impl RequestedRange {
     /// `None` stands for the whole file: HTTP lets a server ignore a range that it does not understand.
     pub(super) fn parse(header: &str) -> Option<Self> {
         match header.strip_prefix("bytes=")?.split_once('-')? {
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn a_range_includes_its_last_byte_and_ends_with_the_file() {
-        let of_ten = |header| Wanted::parse(header).map(|wanted| wanted.within(10));
+        let of_ten = |header| RequestedRange::parse(header).map(|wanted| wanted.within(10));
         assert_eq!([of_ten("bytes=2-4"), of_ten("bytes=2-"), of_ten("bytes=8-99")], [2..5, 2..10, 8..10].map(Some));
         assert_eq!([of_ten("bytes=-3"), of_ten("bytes=-30")], [7..10, 0..10].map(Some));
         assert!(of_ten("bytes=10-").unwrap().is_empty());
@@ -165,7 +165,7 @@ mod tests {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
             }
-            let wanted = Wanted::parse(&format!("bytes={range}"));
+            let wanted = RequestedRange::parse(&format!("bytes={range}"));
             prop_assert!(wanted.is_none_or(|wanted| wanted.within(bytes).end <= bytes));
             let headers = HeaderMap::from_iter([(axum::http::header::AUTHORIZATION, format!("Basic {encoded}").parse().unwrap())]);
             prop_assert!(login(&headers).is_none_or(|(user, _)| !user.contains(':')));

@@ -3,8 +3,8 @@
 
 use super::{clinic, discard, mebibytes, network, settle, wait_for_snapshot, weeks};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{Workspace, say};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::LocalNetwork;
@@ -24,11 +24,11 @@ const NOTE_BYTES: usize = 700;
 /// The archive runs every 30 s, and the off-site node then moves its rows into sled.
 const REST: Duration = Duration::from_secs(45);
 
-pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
-    let (small, tenth) = Box::pin(after(standing, visits / 10)).await?;
+pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Result<Value> {
+    let (small, tenth) = Box::pin(after(workspace, visits / 10)).await?;
     discard(small).await?;
-    let (mut large, mut all) = Box::pin(after(standing, visits)).await?;
-    let day = async |desk: Desk| {
+    let (mut large, mut all) = Box::pin(after(workspace, visits)).await?;
+    let day = async |desk: BookingClient| {
         for _ in 0..visits.div_ceil(DAYS) {
             desk.visit(OPENINGS, NOTE_BYTES).await?;
         }
@@ -39,8 +39,8 @@ pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<
     Ok(json!([tenth, all]))
 }
 
-async fn after(standing: &Standing, visits: u32) -> anyhow::Result<(LocalNetwork, Value)> {
-    let ((mut network, _), began) = (network(standing, "aged").await?, Instant::now());
+async fn after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalNetwork, Value)> {
+    let ((mut network, _), began) = (network(workspace, "aged").await?, Instant::now());
     let patients = visits / VISITS_OF_PATIENT;
     try_join_all((0..DESKS).map(|desk| work(&network, (desk..patients).step_by(DESKS as usize)))).await?;
     settle(&network).await?;
@@ -73,7 +73,7 @@ async fn after(standing: &Standing, visits: u32) -> anyhow::Result<(LocalNetwork
 }
 
 async fn work(network: &LocalNetwork, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
-    let mut desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+    let mut desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
     for number in patients {
         desk.take_patient(Demographics {
             name: clinic::name(number),

@@ -2,8 +2,8 @@
 
 use super::clinic::Clinic;
 use super::{discard, mebibytes, median, network, postgres};
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{Standing, micros, percentile, say};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{Workspace, micros, percentile, say};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::{LocalNetwork, Node};
 use plantao_node_store::storage::fs::DataDir;
@@ -17,14 +17,14 @@ const UNDISTURBED: Duration = Duration::from_secs(5);
 /// A node checks its rows twice before it compacts grown files, and compaction then takes some seconds.
 const REST: Duration = Duration::from_secs(45);
 
-pub(super) async fn measure(standing: &Standing, patients: u32, runs: usize) -> anyhow::Result<Value> {
-    let files = standing.directory.join("import-files");
+pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -> anyhow::Result<Value> {
+    let files = workspace.directory.join("import-files");
     Clinic { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
     say(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
     let (mut theirs, mut ours, mut disk) = (Vec::new(), Vec::new(), Value::Null);
     for run in 1..=runs {
         let loaded = postgres::load(&files).await?;
-        let (network, operator) = network(standing, "import").await?;
+        let (network, operator) = network(workspace, "import").await?;
         let took = operator.done(&[Path::new("import"), &files]).await?.took.as_secs_f64();
         say(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
         if run == runs {
@@ -40,8 +40,8 @@ pub(super) async fn measure(standing: &Standing, patients: u32, runs: usize) -> 
     let (theirs, ours) = (median(theirs), median(ours));
     say(&format!("  medians: PostgreSQL {theirs:.1} s, Plantão {ours:.1} s, {:.1} times as long", ours / theirs));
 
-    let (network, operator) = network(standing, "import").await?;
-    let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+    let (network, operator) = network(workspace, "import").await?;
+    let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
     let alone = slowest_percent_ms(&desk, async {
         sleep(UNDISTURBED).await;
         Ok(())
@@ -63,7 +63,10 @@ fn disk_space(network: &LocalNetwork) -> Value {
 }
 
 /// Books repeatedly until `work` ends, and returns the p99 latency in milliseconds.
-async fn slowest_percent_ms(desk: &Desk, work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<f64> {
+async fn slowest_percent_ms(
+    desk: &BookingClient,
+    work: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<f64> {
     let mut times = Vec::new();
     let booking = async {
         loop {

@@ -5,8 +5,8 @@ use super::clinic::Clinic;
 use super::{discard, network, settle, wait_for_snapshot};
 use crate::group::Group;
 use anyhow::bail;
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{Workspace, say};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::{LocalNetwork, NodeSpec};
@@ -14,10 +14,10 @@ use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::time::Instant;
 
-pub(super) async fn measure(standing: &Standing, records: u32, limit_bytes: u64) -> anyhow::Result<Value> {
-    let files = standing.directory.join("memory-files");
+pub(super) async fn measure(workspace: &Workspace, records: u32, limit_bytes: u64) -> anyhow::Result<Value> {
+    let files = workspace.directory.join("memory-files");
     Clinic { patients: records / 10, bookings: records / 10, records }.write(&files)?;
-    let (mut network, operator) = network(standing, "memory").await?;
+    let (mut network, operator) = network(workspace, "memory").await?;
     let groups = (0..network.nodes().len()).map(|at| confine(&mut network, at, limit_bytes));
     let _groups = groups.collect::<anyhow::Result<Vec<_>>>()?;
     restart(&mut network).await?;
@@ -56,7 +56,7 @@ async fn restart(network: &mut LocalNetwork) -> anyhow::Result<()> {
     network.kill_all().await?;
     network.start_all().await?;
     settle(network).await?;
-    Desk::open(network.connect(&ConnectOptions::default())?).await?.book().await
+    BookingClient::open(network.connect(&ConnectOptions::default())?).await?.book().await
 }
 
 /// Runs `work`, and returns its duration and each node's peak memory since the node started.

@@ -18,7 +18,7 @@ mod search;
 mod weeks;
 
 use anyhow::{Context as _, ensure};
-use plantao_chaos_common::ground::{self, CommandRun, Ground, Standing, beside, say, until_signal};
+use plantao_chaos_common::ground::{self, CommandRun, CommonOptions, Workspace, find_program, say, until_signal};
 use plantao_chaos_common::operator::Operator;
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
 use plantao_node_store::storage::fs::DataDir;
@@ -84,41 +84,43 @@ pub struct Scale {
     #[arg(long, value_name = "KBIT", default_value_t = 20_000)]
     line: u64,
     #[command(flatten)]
-    ground: Ground,
+    common: CommonOptions,
 }
 
 pub fn run(arguments: &Scale) -> CommandRun<'_> {
     Box::pin(async move {
-        let standing = arguments.ground.stand()?;
-        until_signal(measure(arguments, &standing)).await
+        let workspace = arguments.common.workspace()?;
+        until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Scale, standing: &Standing) -> anyhow::Result<ExitCode> {
-    std::fs::create_dir_all(&standing.directory)?;
+async fn measure(arguments: &Scale, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    std::fs::create_dir_all(&workspace.directory)?;
     let (runs, mut figures) = (usize::from(arguments.runs), Map::from_iter([("schema_version".to_owned(), json!(1))]));
     for part in &arguments.only {
         let (name, found) = match part {
-            Part::Aged => ("aged", Box::pin(aged::measure(standing, arguments.visits)).await?),
-            Part::Import => ("import", Box::pin(import::measure(standing, arguments.import_patients, runs)).await?),
-            Part::Search => ("search", Box::pin(search::measure(standing, arguments.search_patients)).await?),
+            Part::Aged => ("aged", Box::pin(aged::measure(workspace, arguments.visits)).await?),
+            Part::Import => ("import", Box::pin(import::measure(workspace, arguments.import_patients, runs)).await?),
+            Part::Search => ("search", Box::pin(search::measure(workspace, arguments.search_patients)).await?),
             Part::Recover => {
-                ("recover", Box::pin(recover::measure(standing, arguments.records, arguments.images, runs)).await?)
+                ("recover", Box::pin(recover::measure(workspace, arguments.records, arguments.images, runs)).await?)
             }
-            Part::Memory => ("memory", Box::pin(memory::measure(standing, arguments.records, arguments.memory)).await?),
-            Part::Etcd => ("etcd", etcd(standing, arguments.runs).await?),
+            Part::Memory => {
+                ("memory", Box::pin(memory::measure(workspace, arguments.records, arguments.memory)).await?)
+            }
+            Part::Etcd => ("etcd", etcd(workspace, arguments.runs).await?),
             Part::Units => ("units", units(&arguments.nodes, arguments.line).await?),
         };
         figures.insert(name.to_owned(), found);
-        arguments.ground.write(&figures)?;
+        arguments.common.write(&figures)?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn etcd(standing: &Standing, runs: u8) -> anyhow::Result<Value> {
-    let (file, mut compare) = (standing.directory.join("etcd.json"), Command::new(std::env::current_exe()?));
+async fn etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
+    let (file, mut compare) = (workspace.directory.join("etcd.json"), Command::new(std::env::current_exe()?));
     compare.args(["compare", "--clients", "1,64", "--runs", &runs.to_string(), "--json"]).arg(&file);
-    compare.arg("--program").arg(&standing.program).arg("--dir").arg(standing.directory.join("etcd"));
+    compare.arg("--program").arg(&workspace.program).arg("--dir").arg(workspace.directory.join("etcd"));
     compare.kill_on_drop(true).status().await?;
     Ok(serde_json::from_slice(&std::fs::read(file).context("chaos compare wrote no figures")?)?)
 }
@@ -127,7 +129,8 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
     say(&format!("units: the leader's uplink, on simulated lines of {line_kbit} kbit/s"));
     let mut rows = Vec::new();
     for nodes in sizes {
-        let (directory, mut sim) = (tempfile::tempdir()?, Command::new(beside(None, "chaos-sim", "its directory")?));
+        let (directory, mut sim) =
+            (tempfile::tempdir()?, Command::new(find_program(None, "chaos-sim", "its directory")?));
         // An even seed selects internet timers and delays. The pace makes image maintenance as rare as in a real clinic.
         sim.args(["--seed", "0", "--pace", "1000", "--nodes", &nodes.to_string(), "--uplink", &line_kbit.to_string()]);
         let row: Value = serde_json::from_str(&output_of(sim.arg("--dir").arg(directory.path())).await?)?;
@@ -142,10 +145,10 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
 }
 
 /// Creates a cluster of two units and an off-site node, and returns it with the CLI that is next to the measured `plantaod`.
-async fn network(standing: &Standing, name: &str) -> anyhow::Result<(LocalNetwork, Operator)> {
-    let options = NetworkOptions::clinic(standing.program.clone(), name.parse()?, Timers::Wan);
-    let network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
-    let operator = Operator::of(&network, &standing.program.with_file_name("plantao"));
+async fn network(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalNetwork, Operator)> {
+    let options = NetworkOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
+    let network = LocalNetwork::create(&workspace.directory.join(name), &options).await?;
+    let operator = Operator::of(&network, &workspace.program.with_file_name("plantao"));
     Ok((network, operator))
 }
 

@@ -2,8 +2,8 @@
 
 use super::clinic::Clinic;
 use super::{discard, mebibytes, median, network, output_of, settle};
-use plantao_chaos_common::desk::Desk;
-use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::ground::{Workspace, say};
 use plantao_client::bench::{self, BenchKind, BenchOptions};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_network::{LocalNetwork, Node};
@@ -17,10 +17,15 @@ const PUTTING: Duration = Duration::from_secs(5);
 const FEW_MEBIBYTES: f64 = 64.0;
 const SNAPSHOTS_WAIT_MAX: Duration = Duration::from_secs(240);
 
-pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64, runs: usize) -> anyhow::Result<Value> {
-    let [files, disk] = ["recover-files", "disk"].map(|name| standing.directory.join(name));
+pub(super) async fn measure(
+    workspace: &Workspace,
+    records: u32,
+    image_bytes: u64,
+    runs: usize,
+) -> anyhow::Result<Value> {
+    let [files, disk] = ["recover-files", "disk"].map(|name| workspace.directory.join(name));
     Clinic { patients: records / 10, bookings: records / 10, records }.write(&files)?;
-    let (mut network, operator) = network(standing, "recover").await?;
+    let (mut network, operator) = network(workspace, "recover").await?;
     let import = operator.done(&[Path::new("import"), &files]).await?.took;
     let imported = Instant::now();
     settle(&network).await?;
@@ -56,7 +61,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     for _ in 0..runs {
         network.kill_all().await?;
         std::fs::remove_dir_all(network.nodes()[0].data_dir())?;
-        let (began, mut restore) = (Instant::now(), Command::new(&standing.program));
+        let (began, mut restore) = (Instant::now(), Command::new(&workspace.program));
         restore.arg("restore").arg("--config").arg(network.nodes()[0].config()).arg("--from").arg(&disk);
         restore.arg("--recovery-file").arg(network.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
         output_of(&mut restore).await?;
@@ -108,7 +113,7 @@ async fn wait_for_snapshots(network: &LocalNetwork) {
 async fn book(network: &LocalNetwork) -> anyhow::Result<()> {
     let mut context = network.context("sistema");
     context.endpoints = vec![network.nodes()[0].public()];
-    Desk::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
+    BookingClient::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
 }
 
 /// The age of a disk's newest snapshot, measured as the size of the entries that a restore must replay.

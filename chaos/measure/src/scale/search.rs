@@ -3,7 +3,7 @@
 use super::clinic::{self, Clinic};
 use super::{discard, median, network, settle};
 use anyhow::ensure;
-use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::ground::{Workspace, say};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::FindPatientsRequest;
@@ -21,18 +21,18 @@ const INDEXING_MAX: Duration = Duration::from_secs(600);
 /// Builds the search for the patient with the given number.
 type Query = fn(u32) -> By;
 
-pub(super) async fn measure(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
+pub(super) async fn measure(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
     let mut rows = Vec::new();
     for patients in [patients / 10, patients] {
-        rows.push(Box::pin(among(standing, patients)).await?);
+        rows.push(Box::pin(among(workspace, patients)).await?);
     }
     Ok(rows.into())
 }
 
-async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
-    let files = standing.directory.join("search-files");
+async fn among(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
+    let files = workspace.directory.join("search-files");
     Clinic { patients, bookings: 0, records: 0 }.write(&files)?;
-    let (mut network, operator) = network(standing, "search").await?;
+    let (mut network, operator) = network(workspace, "search").await?;
     let import = operator.done(&[Path::new("import"), &files]).await?.took;
     settle(&network).await?;
     say(&format!("search: {patients} patients, imported in {:.0} s", import.as_secs_f64()));

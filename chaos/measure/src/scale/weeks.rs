@@ -3,7 +3,7 @@
 use super::{mebibytes, settle};
 use anyhow::{Context as _, ensure};
 use plantao_chaos_common::clocks;
-use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::desk::BookingClient;
 use plantao_chaos_common::ground::say;
 use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
 use plantao_client::{Cluster, ConnectOptions};
@@ -29,7 +29,7 @@ type Files = BTreeMap<PathBuf, u64>;
 /// Runs the four weeks, and calls `work` once per day.
 pub(super) async fn pass(
     network: &mut LocalNetwork,
-    work: impl AsyncFn(Desk) -> anyhow::Result<()>,
+    work: impl AsyncFn(BookingClient) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
     let library = clocks::library().context("the four weeks need Debian's libfaketime")?;
     let (clock, unit) = (network.directory().join("clock"), network.nodes()[0].data_dir().to_owned());
@@ -48,7 +48,7 @@ pub(super) async fn pass(
         network.stop_all().await?;
         clocks::set(&clock, day * DAY_MS)?;
         network.start_all().await?;
-        work(Desk::open(connect_on(day, network)?).await?).await?;
+        work(BookingClient::open(connect_on(day, network)?).await?).await?;
         settle(network).await?;
         let files = archived(&archive, &known).await?;
         uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();

@@ -222,9 +222,9 @@ fn request_decided_after_its_deadline_is_detected() {
     let (mut calls, trail) = run();
     calls[0].returned_ns = Some(100_000_001);
     // The audit entry of request 41 has the timestamp 1,010.
-    calls[0].life = Some(Life { not_after_ms: 1_010, for_ms: 100 });
+    calls[0].life = Some(WriteDeadline { not_after_ms: 1_010, for_ms: 100 });
     assert_eq!(judged(&calls, &trail), [""; 0]);
-    calls[0].life = Some(Life { not_after_ms: 1_009, for_ms: 100 });
+    calls[0].life = Some(WriteDeadline { not_after_ms: 1_009, for_ms: 100 });
     assert_eq!(judged(&calls, &trail), ["late"]);
 }
 
@@ -232,7 +232,7 @@ fn request_decided_after_its_deadline_is_detected() {
 fn timestamp_that_is_ahead_does_not_make_a_timely_response_late() {
     let (mut calls, trail) = run();
     for call in &mut calls {
-        call.life = Some(Life { not_after_ms: 500, for_ms: 100 });
+        call.life = Some(WriteDeadline { not_after_ms: 500, for_ms: 100 });
     }
     calls.push(Call { again: true, outcome: Outcome::Unknown, ..calls[0].clone() });
     assert_eq!(judged(&calls, &trail), [""; 0]);
@@ -249,15 +249,15 @@ fn record_read_missing_from_the_audit_trail_is_detected() {
         call(5_000, Some(5_050), read, Outcome::Record { version, value: None, as_of })
     };
     let calls = [&calls[..], &[shown(1), shown(2), shown(2)]].concat();
-    let count_with = |noted: &[((Id, u32), u64)], lies: &[Lie]| {
+    let count_with = |noted: &[((Id, u32), u64)], faked_syncs: &[FakedSyncPeriod]| {
         let mut findings = Findings::default();
-        check_reads_are_audited(&calls, &noted.iter().copied().collect(), lies, &mut findings);
+        check_reads_are_audited(&calls, &noted.iter().copied().collect(), faked_syncs, &mut findings);
         findings.count
     };
     let count = |noted: &[((Id, u32), u64)]| count_with(noted, &[]);
     assert_eq!(count(&[((id(30), 1), 1), ((id(30), 2), 3)]), 0);
     assert_eq!(count(&[((id(30), 1), 1), ((id(30), 2), 1)]), 1);
     assert_eq!(count(&[((id(30), 2), 4)]), 1);
-    let lie = |node, from_ns, to_ns| count_with(&[], &[Lie { node, from_ns, to_ns }]);
+    let lie = |node, from_ns, to_ns| count_with(&[], &[FakedSyncPeriod { node, from_ns, to_ns }]);
     assert_eq!([lie(1, 5_000, 5_050), lie(2, 5_000, 5_050), lie(1, 5_051, 6_000)], [0, 2, 2]);
 }

@@ -10,12 +10,13 @@ use plantao_proto::provisional::VERSION_MIN;
 const CLERK: u32 = 7;
 /// The request ids of these tests start above those of the initial log.
 const REQUESTS_FROM: u8 = 100;
-const HELD: Option<Fate> = Some(Fate::Pending { item: Id::from_bytes([9; 16]), code: refusal::STALE_VERSION });
+const HELD: Option<OutboxResult> =
+    Some(OutboxResult::Pending { item: Id::from_bytes([9; 16]), code: refusal::STALE_VERSION });
 
 struct Story {
     calls: Vec<Call>,
     trail: Vec<Entry>,
-    breaks: Vec<Break>,
+    breaks: Vec<OutboxBreak>,
 }
 
 impl Story {
@@ -25,7 +26,7 @@ impl Story {
     }
 
     /// Adds the clerk's request `n`, which waits at position `n` of the outbox.
-    fn waits(mut self, n: u8, operation: Operation, fate: Option<Fate>) -> Self {
+    fn waits(mut self, n: u8, operation: Operation, fate: Option<OutboxResult>) -> Self {
         let answer = Outcome::Provisional { version: VERSION_MIN + u32::from(n), changed: true };
         let from = 10_000 + 100 * u64::from(n);
         let call = request(REQUESTS_FROM + n, call(from, Some(from + 50), operation, answer));
@@ -57,8 +58,8 @@ fn amend(seen: u32, value: u64) -> Operation {
     Operation::AmendRecord { record: id(30), seen, value }
 }
 
-fn confirmed(version: u32) -> Option<Fate> {
-    Some(Fate::Confirmed { version })
+fn confirmed(version: u32) -> Option<OutboxResult> {
+    Some(OutboxResult::Confirmed { version })
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn stale_request_is_confirmed_only_if_its_state_already_holds() {
 #[test]
 fn a_note_whose_id_exists_with_other_content_is_not_confirmed() {
     let add = Operation::AddRecord { record: id(30), patient: id(3), unit: id(1), value: 100 };
-    let held = Some(Fate::Pending { item: id(1), code: refusal::EXISTS });
+    let held = Some(OutboxResult::Pending { item: id(1), code: refusal::EXISTS });
     assert_eq!(Story::new().waits(1, add.clone(), held).delivers(1, 2, 0).judged(), [""; 0]);
     assert_eq!(Story::new().waits(1, add, confirmed(2)).delivers(1, 2, 0).judged(), ["confirmed"]);
 }
@@ -110,11 +111,11 @@ fn a_request_is_decided_once() {
 #[test]
 fn only_a_rolled_back_directory_may_lose_a_request() {
     let mut story = Story::new().waits(1, amend(2, 100), None);
-    story.breaks.push(Break { client: CLERK, at_ns: 10_000, cause: Cause::PutBack { copied_ns: 0 } });
-    story.breaks.push(Break { client: CLERK + 1, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 0 } });
-    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
+    story.breaks.push(OutboxBreak { client: CLERK, at_ns: 10_000, cause: Cause::PutBack { copied_ns: 0 } });
+    story.breaks.push(OutboxBreak { client: CLERK + 1, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 0 } });
+    story.breaks.push(OutboxBreak { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
     assert_eq!(story.judged(), ["outbox lost"]);
-    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 10_000 } });
+    story.breaks.push(OutboxBreak { client: CLERK, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 10_000 } });
     assert_eq!(story.judged(), [""; 0]);
 }
 
@@ -129,7 +130,7 @@ fn requests_take_effect_in_the_order_of_their_outbox() {
 fn only_an_ordinary_write_overtakes_the_outbox_of_a_rolled_back_node() {
     let story = Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, book(22, 5, SLOT(4)), confirmed(1));
     let mut story = story.delivers(2, 1, 0).delivers(1, 3, 0);
-    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
+    story.breaks.push(OutboxBreak { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
     assert_eq!(story.judged(), ["outbox order"]);
     if let Some(booking) = story.calls.last_mut() {
         (booking.outcome, booking.fate) = (Outcome::Confirmed { version: 1, changed: true, index: 112 }, None);

@@ -1,12 +1,12 @@
 //! Plays the data protection officer and the manager in erasures, and checks what every node returns for the patients afterwards.
 
-use super::{KeyWatch, Office, now};
+use super::{KeyWatch, PrivacyClients, now};
 use crate::checks::Findings;
 use crate::workload::NEEDLE;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use futures_util::future::join_all;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster as Way, Error, Id};
 use plantao_proto::public::v1::{self, ErasureStage};
@@ -35,7 +35,7 @@ struct Chart {
 }
 
 pub(super) struct Erasures {
-    chance: Chance,
+    rng: SeededRng,
     unit: Id,
     watch: KeyWatch,
     charts: Vec<Chart>,
@@ -43,12 +43,16 @@ pub(super) struct Erasures {
 }
 
 impl Erasures {
-    pub(super) fn new(office: &Office, mut chance: Chance, unit: Id, watch: KeyWatch) -> Self {
-        Self { due: office.later(&mut chance, 0, 10), chance, unit, watch, charts: Vec::new() }
+    pub(super) fn new(office: &PrivacyClients, mut rng: SeededRng, unit: Id, watch: KeyWatch) -> Self {
+        Self { due: office.later(&mut rng, 0, 10), rng, unit, watch, charts: Vec::new() }
     }
 
     /// If a step is due, checks that the latest erased patient is unreadable, and requests another erasure.
-    pub(super) async fn step(&mut self, office: &mut Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+    pub(super) async fn step(
+        &mut self,
+        office: &mut PrivacyClients,
+        findings: &RefCell<Findings>,
+    ) -> anyhow::Result<()> {
         if now() < self.due {
             return Ok(());
         }
@@ -68,23 +72,23 @@ impl Erasures {
         let number =
             officer.request_erasure(v1::RequestErasureRequest { header: None, patient_ids, basis }).await?.version;
         self.charts.last_mut().context("the patient has a chart")?.erasure = Some(number);
-        if self.chance.percent(UNCONFIRMED_PERCENT) {
+        if self.rng.percent(UNCONFIRMED_PERCENT) {
             return Ok(());
         }
         let manager = office.people.manager().await?;
         self.watch.allow(patient);
         manager.confirm_erasure(v1::ConfirmErasureRequest { header: None, number }).await?;
-        if self.chance.percent(CANCELLED_PERCENT) {
+        if self.rng.percent(CANCELLED_PERCENT) {
             office.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await?;
             self.watch.forbid(patient);
             return Ok(());
         }
-        self.due = office.later(&mut self.chance, 10, 30);
+        self.due = office.later(&mut self.rng, 10, 30);
         Ok(())
     }
 
     /// Fails until each confirmed erasure is carried out, and every member has purged its data after the newest erasure.
-    pub(super) async fn finish(&mut self, office: &Office) -> anyhow::Result<()> {
+    pub(super) async fn finish(&mut self, office: &PrivacyClients) -> anyhow::Result<()> {
         let erasures = self.look(office).await?;
         if let Some(open) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Waiting) {
             let v1::Erasure { number, minutes_left, awaited_units, .. } = open;
@@ -102,7 +106,11 @@ impl Erasures {
     }
 
     /// Checks that each node returns every chart that was not erased, and no erased chart.
-    pub(super) async fn check_nodes(&self, office: &Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+    pub(super) async fn check_nodes(
+        &self,
+        office: &PrivacyClients,
+        findings: &RefCell<Findings>,
+    ) -> anyhow::Result<()> {
         let mut nodes = Vec::new();
         for address in office.programs.addresses() {
             nodes.push((address, office.programs.only(address).context("a node is not among the endpoints")?));
@@ -125,7 +133,7 @@ impl Erasures {
     }
 
     /// Lists the newest erasures, and marks the charts of those that were carried out.
-    async fn look(&mut self, office: &Office) -> anyhow::Result<Vec<v1::Erasure>> {
+    async fn look(&mut self, office: &PrivacyClients) -> anyhow::Result<Vec<v1::Erasure>> {
         let request = v1::ListErasuresRequest { read: Some(LINEARIZABLE), page: None };
         let erasures = office.operator.list_erasures(request).await?.erasures;
         for erasure in erasures.iter().filter(|erasure| erasure.stage() == ErasureStage::Erased) {
@@ -135,8 +143,8 @@ impl Erasures {
     }
 
     /// Registers a patient with an expired chart.
-    async fn register(&mut self, office: &Office) -> anyhow::Result<Id> {
-        let (patient, record) = (self.chance.id(), self.chance.id());
+    async fn register(&mut self, office: &PrivacyClients) -> anyhow::Result<Id> {
+        let (patient, record) = (self.rng.id(), self.rng.id());
         let (patient_id, unit_id) = (patient.to_wire(), self.unit.to_wire());
         let registration = v1::RegisterPatientRequest {
             header: None,

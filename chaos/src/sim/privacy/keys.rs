@@ -20,10 +20,10 @@ pub(crate) struct Tally {
 
 /// Checks the key rows during a run. Clones share their state.
 #[derive(Clone, Default)]
-pub(crate) struct KeyWatch(Rc<RefCell<Watched>>);
+pub(crate) struct KeyWatch(Rc<RefCell<KeyWatchState>>);
 
 #[derive(Default)]
-struct Watched {
+struct KeyWatchState {
     /// The patients whose erasure a manager may have confirmed, unless the erasure is known to be cancelled.
     allowed: BTreeSet<PatientId>,
     /// The keys already reported as violations. A lost key stays lost, so it is reported only once.
@@ -53,7 +53,7 @@ impl KeyWatch {
     }
 }
 
-impl Watched {
+impl KeyWatchState {
     fn look(&mut self, view: &dyn View, findings: &mut Findings) -> Result<(), ViewFault> {
         let Some(epoch) = rows::cluster(view)?.map(|row| row.epoch) else { return Ok(()) };
         self.tally.rotations = self.tally.rotations.max(epoch - 1);
@@ -102,7 +102,7 @@ mod tests {
             let keys = keys.iter().map(|(owner, key)| (rows::data_key_key(*owner), Some(encode_row(key))));
             let (mut view, mut findings) = (MemView::default(), Findings::default());
             view.write(&Changes::from_iter(keys.chain([(rows::cluster_key(), Some(encode_row(&row)))])));
-            Watched { allowed: [allowed].into(), ..Watched::default() }.look(&view, &mut findings).unwrap();
+            KeyWatchState { allowed: [allowed].into(), ..KeyWatchState::default() }.look(&view, &mut findings).unwrap();
             findings.violations.iter().map(|violation| violation.check).collect::<Vec<_>>()
         };
         let (allowed, other) = (KeyOwner::Patient(allowed), KeyOwner::Patient(other));

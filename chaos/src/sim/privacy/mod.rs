@@ -16,11 +16,11 @@ mod rotations;
 pub(super) use keys::{KeyWatch, Tally};
 
 use super::cluster::Cluster;
-use super::operator::Desk;
+use super::operator::OperatorQueue;
 use crate::checks::Findings;
 use erasures::Erasures;
 use people::People;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::identity::Kind;
 use plantao_client::{Cluster as Way, Id};
 use rotations::Rotations;
@@ -35,23 +35,23 @@ const FINISHED_MAX: Duration = Duration::from_secs(90);
 const STREAMS: u64 = 1 << 40;
 
 /// The clients and accounts that rotations and erasures share.
-struct Office {
+struct PrivacyClients {
     cluster: Cluster,
     operator: Way,
     programs: Way,
     people: People,
 }
 
-impl Office {
+impl PrivacyClients {
     /// A time between `least` and `most` seconds from now, at the pace of the run.
-    fn later(&self, chance: &mut Chance, least: u64, most: u64) -> Duration {
-        now() + chance.between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
+    fn later(&self, rng: &mut SeededRng, least: u64, most: u64) -> Duration {
+        now() + rng.between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
     }
 }
 
 /// The rotations and erasures of one run. Must be used on a simulated host.
 pub(super) struct Privacy {
-    office: Office,
+    office: PrivacyClients,
     rotations: Rotations,
     erasures: Erasures,
 }
@@ -61,14 +61,14 @@ impl Privacy {
     pub(super) async fn prepare(cluster: &Cluster, unit: Id, watch: KeyWatch) -> anyhow::Result<Self> {
         let (operator, programs) = (cluster.way(Kind::Operator, 1)?, cluster.way(Kind::Integration, 2)?);
         let people = People::hire(cluster.way(Kind::Web, 0)?, &operator).await?;
-        let office = Office { cluster: cluster.clone(), operator, programs, people };
-        let chance = |stream| Chance::of(cluster.options.seed, STREAMS + stream);
-        let rotations = Rotations::new(&office, chance(0))?;
-        Ok(Self { rotations, erasures: Erasures::new(&office, chance(1), unit, watch), office })
+        let office = PrivacyClients { cluster: cluster.clone(), operator, programs, people };
+        let rng = |stream| SeededRng::of(cluster.options.seed, STREAMS + stream);
+        let rotations = Rotations::new(&office, rng(0))?;
+        Ok(Self { rotations, erasures: Erasures::new(&office, rng(1), unit, watch), office })
     }
 
     /// Runs until the future is dropped. A step that a fault interrupts is retried or abandoned, as a person would do.
-    pub(super) async fn work(&mut self, desk: &Desk, findings: &RefCell<Findings>) {
+    pub(super) async fn work(&mut self, desk: &OperatorQueue, findings: &RefCell<Findings>) {
         loop {
             let _ = self.rotations.step(&mut self.office, desk).await;
             let _ = self.erasures.step(&mut self.office, findings).await;

@@ -1,12 +1,12 @@
 //! Plays the operator and the manager in key rotations. Each step depends only on the stage that the cluster reports, so a lost
 //! response does no harm.
 
-use super::{Office, now};
+use super::{PrivacyClients, now};
 use crate::checks::Findings;
-use crate::sim::operator::Desk;
+use crate::sim::operator::OperatorQueue;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
-use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::seed::SeededRng;
 use plantao_client::AdminNode;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::admin::v1 as admin;
@@ -21,7 +21,7 @@ const PAPER_LOST_PERCENT: u64 = 25;
 const CANCELLED_PERCENT: u64 = 10;
 
 pub(super) struct Rotations {
-    chance: Chance,
+    rng: SeededRng,
     /// The recovery key of the last key switch that the operator has seen.
     paper: String,
     /// The id and the new recovery key of the last proposal that got a response.
@@ -31,13 +31,13 @@ pub(super) struct Rotations {
 }
 
 impl Rotations {
-    pub(super) fn new(office: &Office, mut chance: Chance) -> anyhow::Result<Self> {
+    pub(super) fn new(office: &PrivacyClients, mut rng: SeededRng) -> anyhow::Result<Self> {
         let paper = std::fs::read_to_string(office.cluster.paper_file())?.trim().to_owned();
-        Ok(Self { due: office.later(&mut chance, 0, 20), chance, paper, proposed: None })
+        Ok(Self { due: office.later(&mut rng, 0, 20), rng, paper, proposed: None })
     }
 
     /// Takes the next step, if one is due.
-    pub(super) async fn step(&mut self, office: &mut Office, desk: &Desk) -> anyhow::Result<()> {
+    pub(super) async fn step(&mut self, office: &mut PrivacyClients, desk: &OperatorQueue) -> anyhow::Result<()> {
         if now() < self.due {
             return Ok(());
         }
@@ -46,16 +46,14 @@ impl Rotations {
         match rotation.stage() {
             RotationStage::Unspecified | RotationStage::Done | RotationStage::Cancelled => {
                 if self.proposed.take().is_some() && rotation.stage() == RotationStage::Done {
-                    self.due = office.later(&mut self.chance, 15, 45);
+                    self.due = office.later(&mut self.rng, 15, 45);
                 } else if !desk.is_mending() {
                     // A proposal revokes all join tokens, so the operator first finishes replacing a node.
                     self.propose(office, &keys).await?;
                 }
             }
             RotationStage::AwaitsPaper => self.type_paper(office, rotation.id).await?,
-            RotationStage::AwaitsManager if self.chance.percent(CANCELLED_PERCENT) => {
-                cancel(office, rotation.id).await?
-            }
+            RotationStage::AwaitsManager if self.rng.percent(CANCELLED_PERCENT) => cancel(office, rotation.id).await?,
             RotationStage::AwaitsManager => {
                 let request = v1::ConfirmRotationRequest { header: None, rotation_id: rotation.id };
                 office.people.manager().await?.confirm_rotation(request).await?;
@@ -67,7 +65,7 @@ impl Rotations {
     }
 
     /// Cancels an unconfirmed rotation. Fails until a confirmed rotation has switched, rewrapped and purged the keys.
-    pub(super) async fn finish(&mut self, office: &Office) -> anyhow::Result<()> {
+    pub(super) async fn finish(&mut self, office: &PrivacyClients) -> anyhow::Result<()> {
         let keys = self.look(office).await?;
         let Some(rotation) = keys.rotation.clone() else { return Ok(()) };
         let (stage, unpurged) = (rotation.stage(), &rotation.unpurged_nodes);
@@ -82,7 +80,7 @@ impl Rotations {
     }
 
     /// Checks that the newest recovery key opens the cluster's recovery slot.
-    pub(super) async fn check_paper(&mut self, office: &Office, findings: &RefCell<Findings>) {
+    pub(super) async fn check_paper(&mut self, office: &PrivacyClients, findings: &RefCell<Findings>) {
         let request =
             admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new(), ..Default::default() };
         let checked = async { anyhow::Ok(self.node(office)?.check_paper(request).await?) };
@@ -92,7 +90,7 @@ impl Rotations {
     }
 
     /// Reads the state of the keys. Once the state shows the key switch, the operator adopts the new recovery key.
-    async fn look(&mut self, office: &Office) -> anyhow::Result<v1::Keys> {
+    async fn look(&mut self, office: &PrivacyClients) -> anyhow::Result<v1::Keys> {
         let answer = office.operator.get_privacy(v1::GetPrivacyRequest { read: Some(LINEARIZABLE) }).await?;
         let keys = answer.keys.context("the answer has no keys")?;
         if let Some((rotation, (id, paper))) = keys.rotation.as_ref().zip(self.proposed.as_ref())
@@ -104,8 +102,8 @@ impl Rotations {
         Ok(keys)
     }
 
-    async fn propose(&mut self, office: &Office, keys: &v1::Keys) -> anyhow::Result<()> {
-        let paper = if self.chance.percent(PAPER_LOST_PERCENT) { String::new() } else { self.paper.clone() };
+    async fn propose(&mut self, office: &PrivacyClients, keys: &v1::Keys) -> anyhow::Result<()> {
+        let paper = if self.rng.percent(PAPER_LOST_PERCENT) { String::new() } else { self.paper.clone() };
         let units = keys.units.iter().map(|unit| unit.node_id).collect();
         let request = admin::ProposeRotationRequest { paper, stick_lost: false, not_exposed: false, units };
         let answer = tokio::time::timeout(ANSWER_MAX, self.node(office)?.propose_rotation(request)).await??;
@@ -114,7 +112,7 @@ impl Rotations {
     }
 
     /// Enters the proposal's new recovery key. If the response with that key was lost, cancels the proposal instead.
-    async fn type_paper(&mut self, office: &Office, rotation_id: Bytes) -> anyhow::Result<()> {
+    async fn type_paper(&mut self, office: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
         let Some((_, paper)) = self.proposed.clone().filter(|(id, _)| *id == rotation_id) else {
             return cancel(office, rotation_id).await;
         };
@@ -124,8 +122,8 @@ impl Rotations {
     }
 
     /// Picks a random node. In the simulation every node is a unit.
-    fn node<'a>(&mut self, office: &'a Office) -> anyhow::Result<&'a AdminNode> {
-        self.chance.one_of(office.operator.admin_nodes()).context("there is no node to ask")
+    fn node<'a>(&mut self, office: &'a PrivacyClients) -> anyhow::Result<&'a AdminNode> {
+        self.rng.one_of(office.operator.admin_nodes()).context("there is no node to ask")
     }
 }
 
@@ -134,7 +132,7 @@ fn is_root_lost(keys: &v1::Keys) -> bool {
     keys.units.iter().all(|unit| !unit.has_new_root)
 }
 
-async fn cancel(office: &Office, rotation_id: Bytes) -> anyhow::Result<()> {
+async fn cancel(office: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
     office.operator.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await?;
     Ok(())
 }

@@ -19,7 +19,7 @@ use std::time::Duration;
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
-struct Seen {
+struct ObservedCopy {
     fingerprint: String,
     /// The `connection` of the copy's record after its last backup on this computer.
     connection: u64,
@@ -30,7 +30,7 @@ struct Seen {
 struct Disks {
     file: PathBuf,
     /// Keyed by the id of the disk's copy.
-    seen: BTreeMap<String, Seen>,
+    seen: BTreeMap<String, ObservedCopy>,
 }
 
 impl Disks {
@@ -52,7 +52,7 @@ impl Disks {
 /// Remembers the device of a disk whose backup has just been recorded.
 pub(super) fn expect(copy: &ArchiveCopy, session: &Session) {
     let Some((mut disks, device)) = Disks::load(session).zip(Volume::of(Path::new(&copy.place)).device) else { return };
-    let seen = Seen { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
+    let seen = ObservedCopy { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
     disks.seen.insert(ids::hex(&copy.id), seen);
     disks.save();
 }

@@ -55,18 +55,18 @@ pub(super) struct Check<'a> {
     /// The timeline that a restore would use. `None` if a person must choose.
     pub(super) chosen: Option<&'a History>,
     pub(super) depth: Depth,
-    pub(super) beside: Beside,
+    pub(super) beside: CopyExtras,
 }
 
 /// The data that a backup copy holds besides its archive.
 #[derive(Default)]
-pub(super) struct Beside {
+pub(super) struct CopyExtras {
     id: Option<plantao_client::Id>,
     label: Label,
     waiting_requests: usize,
 }
 
-impl Beside {
+impl CopyExtras {
     async fn of(place: &Place) -> Result<Self, Failure> {
         Ok(Self {
             id: place.copy_id().await?,
@@ -104,7 +104,7 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
     };
     // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
     let is_trial = matches!(depth, Depth::Replayed(_)) && args.history.is_none();
-    let check = Check { place: place.to_string(), found: &found, chosen, depth, beside: Beside::of(&place).await? };
+    let check = Check { place: place.to_string(), found: &found, chosen, depth, beside: CopyExtras::of(&place).await? };
     let exit = check.finish(session)?;
     if exit == Exit::Done {
         let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
@@ -117,7 +117,7 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
 pub(super) async fn before_unplugging(place: &Place, session: &Session) -> Result<Exit, Failure> {
     let found = read(place, Recheck::Names, session).await?;
     let chosen = found.histories.choose(None).ok();
-    Check { place: place.to_string(), found: &found, chosen, depth: Depth::Names, beside: Beside::of(place).await? }
+    Check { place: place.to_string(), found: &found, chosen, depth: Depth::Names, beside: CopyExtras::of(place).await? }
         .finish(session)
 }
 
@@ -179,7 +179,7 @@ impl Check<'_> {
         let Verification { newest, files, damaged, histories, .. } = self.found;
         let holding = self.chosen.map(|chosen| RestorableTimeline::of(histories, chosen));
         let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
-        let (grant, Beside { id, label, waiting_requests }) = (&newest.head.grant, &self.beside);
+        let (grant, CopyExtras { id, label, waiting_requests }) = (&newest.head.grant, &self.beside);
         let paper = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.paper();
         let replay = match &self.depth {
             Depth::Replayed(told) => json!({ "last_change_at": told["last_change_at"], "counts": told["counts"] }),

@@ -287,7 +287,7 @@ pub(crate) mod samples {
 
     use super::*;
     use crate::cmd::archive::holding::RestorableTimeline;
-    use crate::cmd::archive::verify::{Beside, Check, Depth};
+    use crate::cmd::archive::verify::{Check, CopyExtras, Depth};
     use crate::golden::{MOMENT, zone};
     use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Histories, Signer, Verification};
 
@@ -382,7 +382,13 @@ pub(crate) mod samples {
             files: 11,
         };
         let chosen = found.histories.choose(None).ok();
-        Check { place: "/media/backup".into(), found: &found, chosen, depth: Depth::Content, beside: Beside::default() }
-            .report(&Reader { lang, zone: &zone() })
+        Check {
+            place: "/media/backup".into(),
+            found: &found,
+            chosen,
+            depth: Depth::Content,
+            beside: CopyExtras::default(),
+        }
+        .report(&Reader { lang, zone: &zone() })
     }
 }

@@ -89,7 +89,7 @@ pub(crate) struct DestroyedArgs {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fate {
+enum Disposal {
     Destroyed,
     Stolen,
 }
@@ -113,8 +113,8 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
             session.list(&view::saved(lang, &out.display().to_string()))
         }
         ErasureCommand::LoadList { file, yes, .. } => load(file.as_deref(), yes, &cluster, session).await,
-        ErasureCommand::Destroyed(args) => declare(args, Fate::Destroyed, session).await,
-        ErasureCommand::Stolen(args) => declare(args, Fate::Stolen, session).await,
+        ErasureCommand::Destroyed(args) => declare(args, Disposal::Destroyed, session).await,
+        ErasureCommand::Stolen(args) => declare(args, Disposal::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
             let patient_id = ids::patient_label(&cluster, &patient).await?.to_wire();
             session.confirm_text(yes, &say!(lang, "erasure-ask-release", patient))?;
@@ -165,7 +165,7 @@ async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &
     session.list(&view::loaded(&Reader::of(session), &loaded))
 }
 
-async fn declare(args: DestroyedArgs, fate: Fate, session: &Session) -> Result<Exit, Failure> {
+async fn declare(args: DestroyedArgs, fate: Disposal, session: &Session) -> Result<Exit, Failure> {
     let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
     let (what, text) = match args.node {
         Some(node) => (Phrase("node"), node),
@@ -177,11 +177,11 @@ async fn declare(args: DestroyedArgs, fate: Fate, session: &Session) -> Result<E
         _ => pick(what, &text, &reported_places(&cluster).await?)?,
     };
     let (action, question) = match fate {
-        Fate::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
-        Fate::Stolen => ("erasure.stolen", say!(lang, "erasure-ask-stolen", name = text)),
+        Disposal::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
+        Disposal::Stolen => ("erasure.stolen", say!(lang, "erasure-ask-stolen", name = text)),
     };
     session.confirm_text(args.yes, &question)?;
-    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: fate == Fate::Stolen };
+    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: fate == Disposal::Stolen };
     let written = cluster.declare_destroyed(&session.header(&Write::default())?, request).await?;
     session.list(&view::changed(lang, action, written.changed))
 }

@@ -17,7 +17,7 @@ const DEPTH_MAX: usize = 32;
 
 /// A file that is to be stored.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Found {
+pub(super) struct InputFile {
     pub(super) path: PathBuf,
     pub(super) bytes: u64,
     pub(super) modified_ms: i64,
@@ -34,7 +34,7 @@ pub(super) struct Found {
 #[derive(Default, Debug)]
 pub(super) struct Selection {
     /// In a stable order. A file that the command names is kept even if it is no image, so that its refusal gives the reason.
-    pub(super) files: Vec<Found>,
+    pub(super) files: Vec<InputFile>,
     /// Files inside directories that were skipped because they are not images.
     pub(super) skipped: Vec<PathBuf>,
     /// The indexes of CDs. They are DICOM files, but list exams instead of holding one.
@@ -88,8 +88,8 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
             }
             match look(&path)? {
                 _ if is_index(&path) => selection.indexes.push(path),
-                Found { media_type: MediaType::Unspecified, .. } => selection.skipped.push(path),
-                file => selection.files.push(Found { is_in_folder: true, ..file }),
+                InputFile { media_type: MediaType::Unspecified, .. } => selection.skipped.push(path),
+                file => selection.files.push(InputFile { is_in_folder: true, ..file }),
             }
         }
         // Symlinks are skipped: they point to files that were not named, or that are found anyway.
@@ -97,7 +97,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
     Ok(())
 }
 
-fn look(path: &Path) -> Result<Found, Failure> {
+fn look(path: &Path) -> Result<InputFile, Failure> {
     let metadata = fs::metadata(path).map_err(fail(path))?;
     if !metadata.is_file() {
         // A pipe has no size, and cannot be reread after a lost connection.
@@ -116,7 +116,7 @@ fn look(path: &Path) -> Result<Found, Failure> {
     let (made, header) = content.map(|content| (content.taken, content.patient)).unwrap_or_default();
     let modified = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     let modified_ms = modified.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
-    Ok(Found {
+    Ok(InputFile {
         path: path.to_owned(),
         bytes: metadata.len(),
         modified_ms,

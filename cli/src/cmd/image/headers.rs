@@ -1,6 +1,6 @@
 //! Compares the patients that DICOM headers name with each other, and with the patient of the chart.
 
-use super::files::{Found, Selection};
+use super::files::{InputFile, Selection};
 use crate::failure::Failure;
 use plantao_client::exams::{Likeness, is_other_code, likeness};
 use plantao_client::import::intake::Who;
@@ -12,7 +12,7 @@ const SPELLINGS_MAX: usize = 100;
 /// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
 /// patients.
 pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
-    let mut seen: Vec<(&Found, &Who)> = Vec::new();
+    let mut seen: Vec<(&InputFile, &Who)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
         let Some(who) = file.header.as_ref().filter(|who| seen.iter().all(|(_, known)| known != who)) else { continue };
         let is_another = |known: &Who| match likeness(who, known).min(likeness(known, who)) {
@@ -31,7 +31,10 @@ pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
 }
 
 /// Refuses a file that clearly belongs to another person. Returns the first file whose header does not confirm the patient.
-pub(super) fn check_patient<'a>(files: &'a [Found], patient: &Demographics) -> Result<Option<&'a Found>, Failure> {
+pub(super) fn check_patient<'a>(
+    files: &'a [InputFile],
+    patient: &Demographics,
+) -> Result<Option<&'a InputFile>, Failure> {
     let mut unconfirmed = None;
     for file in files {
         let Some(header) = &file.header else { continue };

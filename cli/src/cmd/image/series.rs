@@ -6,7 +6,7 @@
 //!
 //! Earlier versions dated every image by its file. An image that is stored under that date keeps it.
 
-use super::files::Found;
+use super::files::InputFile;
 use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
 use crate::when::Zone;
@@ -49,7 +49,7 @@ pub(super) struct Dates {
 
 impl Dates {
     /// `given` overrides the camera's date. The camera's clock is assumed to show the time of `zone`.
-    pub(super) fn of(file: &Found, given: Option<i64>, zone: &Zone) -> Self {
+    pub(super) fn of(file: &InputFile, given: Option<i64>, zone: &Zone) -> Self {
         let made_ms = file.made.and_then(|made| match made {
             Moment::Instant(ms) => Some(ms),
             Moment::Local(shown) => zone.instant(shown),
@@ -77,7 +77,7 @@ impl<'a> Series<'a> {
         Placed { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
     }
 
-    pub(super) async fn place(&mut self, file: &Found, dates: Dates) -> Result<Placed, Failure> {
+    pub(super) async fn place(&mut self, file: &InputFile, dates: Dates) -> Result<Placed, Failure> {
         for taken_ms in BTreeSet::from([dates.earlier_ms, dates.new_ms]) {
             if let Some(id) = self.take_match(file, taken_ms).await? {
                 return Ok(Placed { id, taken_ms });
@@ -90,7 +90,7 @@ impl<'a> Series<'a> {
     }
 
     /// Finds the stored image of this date that has the file's content, and marks it as matched.
-    async fn take_match(&mut self, file: &Found, taken_ms: i64) -> Result<Option<Id>, Failure> {
+    async fn take_match(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
         let key = (taken_ms, file.bytes);
         if !self.unmatched.contains_key(&key) {
             let mut found = Vec::new();
@@ -114,7 +114,7 @@ impl<'a> Series<'a> {
 }
 
 /// Returns `None` for an unreadable file, which the upload reports later.
-async fn sha256(file: &Found) -> Option<[u8; 32]> {
+async fn sha256(file: &InputFile) -> Option<[u8; 32]> {
     let source: Arc<dyn ImageSource> = Arc::new(std::fs::File::open(&file.path).and_then(FileSource::new).ok()?);
     digest(&source).await.ok()
 }

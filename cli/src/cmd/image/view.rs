@@ -200,14 +200,14 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
     }
 }
 
-pub(super) struct Shown<'a> {
+pub(super) struct ImageFormatter<'a> {
     pub(super) lang: Lang,
     pub(super) zone: &'a Zone,
     pub(super) now_ms: i64,
 }
 
-pub(super) fn show(shown: &Shown<'_>, at: Option<&AsOf>, image: &Image, names: &Names) -> Report {
-    let Shown { lang, zone, now_ms } = *shown;
+pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image, names: &Names) -> Report {
+    let ImageFormatter { lang, zone, now_ms } = *shown;
     let mut item = value(image, now_ms);
     item["name"] = text_or_null(&image.name);
     item["remarks"] = text_or_null(&image.remarks);
@@ -472,7 +472,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn show(lang: Lang) -> Report {
-        let shown = Shown { lang, zone: &zone(), now_ms: MOMENT };
+        let shown = ImageFormatter { lang, zone: &zone(), now_ms: MOMENT };
         super::show(&shown, Some(&at()), &told(), &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
     }
 

@@ -14,14 +14,14 @@ use serde_json::{Map, Value};
 
 /// The locked servers that are leaving. Empty if none of the leaving nodes is locked.
 #[derive(Default)]
-pub(crate) struct Leaving {
+pub(crate) struct DepartingServers {
     computers: Vec<ComputerLock>,
     /// The servers that were running and not yet blocked. An allowance unlocks a server behind any router, so undoing the block
     /// of an unreachable server could unlock it for a thief.
     undoable: Vec<u64>,
 }
 
-impl Leaving {
+impl DepartingServers {
     /// Blocks those of `nodes` that `members` shows as locked.
     pub(crate) async fn block(session: &Session, members: &[Member], nodes: &[u64]) -> Self {
         let mut leaving = Self::default();

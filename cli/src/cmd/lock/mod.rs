@@ -7,7 +7,7 @@ mod leaving;
 pub(crate) mod samples;
 mod view;
 
-pub(super) use leaving::Leaving;
+pub(super) use leaving::DepartingServers;
 pub(super) use view::{member_state, states_line};
 
 use crate::exit::Exit;

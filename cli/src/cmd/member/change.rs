@@ -1,7 +1,7 @@
 //! Membership changes: each gets a dry run, is shown and confirmed, is committed, and is followed until it is complete.
 
 use super::{find, leader, rank};
-use crate::cmd::lock::Leaving;
+use crate::cmd::lock::DepartingServers;
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -99,7 +99,7 @@ pub(super) async fn decide(
     keys: &MachineKeys,
 ) -> Result<Exit, Failure> {
     let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let locks = Leaving::block(session, &status.members, &keys.node_ids()).await;
+    let locks = DepartingServers::block(session, &status.members, &keys.node_ids()).await;
     let decided = locks.settle(session, send(cluster, leader, request).await).await?;
     session.out.note(&text!("member-accepted", version = decided.layout_version));
     let members = follow(cluster, session, decided.layout_version, keys).await?;

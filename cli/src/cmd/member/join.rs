@@ -9,14 +9,14 @@ use super::request::{self, FileArgs, Files};
 use super::{answers, change, find, find_to_remove, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
-use crate::cmd::lock::Leaving;
+use crate::cmd::lock::DepartingServers;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
 use crate::repeat::Differences;
 use crate::residence::{CountryArgs, Question};
-use crate::session::{Named, Session};
+use crate::session::{ConfirmationSubject, Session};
 use crate::{access, when};
 use clap::{ArgGroup, Args};
 use plantao_client::identity::Slug;
@@ -199,7 +199,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     }
     change::forecast(&cluster, session, &request).await?;
     let keys = removal::leaving(session, old, args.authority.dir.as_deref()).await?;
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, &label)?;
     change::decide(&cluster, session, request, &keys).await
 }
 
@@ -221,7 +221,7 @@ async fn by_invitation(
         Some(_) => session.out.line(&say!(lang, "member-own-is-exchanged", name = old.name)),
         None => warn_of_own(session, &keys.certificates),
     }
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let country = args.country.choose(&old.name, question(session), session).await?;
     let authority = args.authority.open(session)?;
@@ -277,7 +277,7 @@ async fn by_files(
     warn_of_outbox(session, members, old);
     removal::show_files(session, old, false).await?;
     let keys = OldKeys::announce(session, old, members, Some(authority)).await?;
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let place = Place::Of { old: Box::new(old.clone()), reason: args.reason, verdicts: Map::new() };
     request::run(&Admission { session, authority, name, place, country }, files, lifetime).await?;
     block(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
@@ -318,9 +318,9 @@ impl OldKeys {
 }
 
 /// Blocks automatic unlocking of the replaced server, if it is locked.
-async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure> {
+async fn block(session: &Session, old: &NodeStanding) -> Result<DepartingServers, Failure> {
     let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
-    Ok(Leaving::block(session, &status.members, &[old.node_id]).await)
+    Ok(DepartingServers::block(session, &status.members, &[old.node_id]).await)
 }
 
 /// Asks the node itself, because the leader may have heard from it just before it was switched off.
@@ -339,7 +339,7 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     session.out.note(&text!("member-plan-token", old = node.name));
     warn_of_outbox(session, &members, node);
     removal::show_files(session, node, false).await?;
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
     let request = PlanReplacementRequest {
         node_id: node.node_id,
         reason: args.reason,

@@ -5,7 +5,7 @@ use super::{answers, find_to_remove, leader, warn_of_outbox};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
-use crate::session::{Named, Session};
+use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
 use plantao_client::pki::Authority;
 use plantao_message::{Phrase, text};
@@ -114,7 +114,7 @@ pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, 
     let request = ChangeMembersRequest { reason: args.reason, allow_fewer_voters: args.allow_fewer_voters, ..removal };
     change::forecast(&cluster, session, &request).await?;
     let keys = leaving(session, node, args.dir.as_deref()).await?;
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
     change::decide(&cluster, session, request, &keys).await
 }
 

@@ -1,7 +1,7 @@
 //! Fixed answers for golden files.
 
 use super::import::{self, Tally};
-use super::view::Shown;
+use super::view::OutboxFormatter;
 use crate::golden::{MOMENT, id, zone};
 use crate::output::Report;
 use plantao_message::Phrase;
@@ -45,11 +45,11 @@ fn outboxes() -> Vec<GetOutboxResponse> {
 
 pub(crate) fn nodes(lang: Lang) -> Report {
     let silent = [("10.0.0.3:7401".to_owned(), crate::golden::timed_out())];
-    Shown { lang, zone: &zone(), entries: false }.report(&outboxes(), &silent)
+    OutboxFormatter { lang, zone: &zone(), entries: false }.report(&outboxes(), &silent)
 }
 
 pub(crate) fn entries(lang: Lang) -> Report {
-    Shown { lang, zone: &zone(), entries: true }.report(&outboxes()[1..], &[])
+    OutboxFormatter { lang, zone: &zone(), entries: true }.report(&outboxes()[1..], &[])
 }
 
 pub(crate) fn results(lang: Lang) -> Report {

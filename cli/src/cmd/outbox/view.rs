@@ -9,14 +9,14 @@ use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, Outb
 use plantao_text::{Lang, say, size};
 use serde_json::{Map, Value, json};
 
-pub(super) struct Shown<'a> {
+pub(super) struct OutboxFormatter<'a> {
     pub(super) lang: Lang,
     pub(super) zone: &'a Zone,
     /// The table has a row for each request instead of each node.
     pub(super) entries: bool,
 }
 
-impl Shown<'_> {
+impl OutboxFormatter<'_> {
     /// `silent` has each address without an answer, and why.
     pub(super) fn report(&self, outboxes: &[GetOutboxResponse], silent: &[(String, String)]) -> Report {
         let lang = self.lang;

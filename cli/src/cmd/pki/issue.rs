@@ -30,7 +30,7 @@ pub(crate) struct IssueArgs {
     #[arg(long, value_name = "DIR", help = "help-pki-issue-out")]
     out: PathBuf,
     #[command(flatten)]
-    whom: Whom,
+    whom: SubjectArguments,
     #[arg(long, value_name = "ROLE", requires = "name", value_parser = role(), help = "help-pki-issue-role")]
     role: Option<Kind>,
     #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede", help = "help-pki-issue-unit")]
@@ -49,7 +49,7 @@ pub(crate) struct IssueArgs {
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-struct Whom {
+struct SubjectArguments {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), help = "help-pki-issue-whom-node")]
     node: Option<u64>,
     #[arg(long, value_name = "NAME", help = "help-pki-issue-whom-new-node")]

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::future::Future;
 
 /// One node that answered.
-pub(super) struct Seen {
+pub(super) struct RespondingNode {
     pub(super) admin: AdminNode,
     pub(super) status: GetStatusResponse,
     pub(super) certificate: GetCertificateResponse,
@@ -28,14 +28,14 @@ pub(super) struct Nodes {
     /// The cluster's name for the user.
     pub(super) label: String,
     /// Sorted by node id, without duplicates.
-    pub(super) seen: Vec<Seen>,
+    pub(super) seen: Vec<RespondingNode>,
     /// The address or name of each node that did not answer, and the reason.
     pub(super) silent: Vec<(String, String)>,
 }
 
 /// The result of installing something on one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Done {
+pub(super) struct InstallResult {
     pub(super) node: String,
     pub(super) outcome: Result<String, String>,
 }
@@ -53,7 +53,7 @@ impl Nodes {
             Ok::<_, String>((status, certificate))
         });
         let asked = futures_util::future::join_all(asked).await;
-        let (mut seen, mut silent) = (Vec::<Seen>::new(), Vec::new());
+        let (mut seen, mut silent) = (Vec::<RespondingNode>::new(), Vec::new());
         for (admin, answer) in cluster.admin_nodes().iter().zip(asked) {
             match answer {
                 Ok((status, certificate)) => {
@@ -64,7 +64,7 @@ impl Nodes {
                         return Err(Failure::BadValue { field: "--dir", why });
                     }
                     if seen.iter().all(|other| other.status.node_id != status.node_id) {
-                        seen.push(Seen { admin: admin.clone(), status, certificate });
+                        seen.push(RespondingNode { admin: admin.clone(), status, certificate });
                     }
                 }
                 Err(why) => silent.push((admin.address().to_owned(), why)),
@@ -102,7 +102,7 @@ impl Nodes {
     }
 
     /// Sends the CA's bundle of roots to every node.
-    pub(super) async fn push_roots(&self, authority: &Authority) -> Vec<Done> {
+    pub(super) async fn push_roots(&self, authority: &Authority) -> Vec<InstallResult> {
         let roots_pem = authority.roots_pem();
         self.each(|one| async move {
             let request = InstallRootsRequest { roots_pem: roots_pem.to_owned() };
@@ -112,7 +112,7 @@ impl Nodes {
     }
 
     /// Sends these revocation lists to every node.
-    pub(super) async fn push_lists(&self, pem: &str) -> Vec<Done> {
+    pub(super) async fn push_lists(&self, pem: &str) -> Vec<InstallResult> {
         self.each(|one| async move {
             let request = InstallRevocationsRequest { lists_pem: pem.to_owned() };
             let installed = one.admin.install_revocations(request).await.map_err(Failure::from)?;
@@ -124,14 +124,16 @@ impl Nodes {
     /// Works on one node at a time, so that a fault affects only one node. Unreachable nodes are reported as failed.
     async fn each<'a, F: Future<Output = Result<String, Failure>>>(
         &'a self,
-        call: impl Fn(&'a Seen) -> F,
-    ) -> Vec<Done> {
+        call: impl Fn(&'a RespondingNode) -> F,
+    ) -> Vec<InstallResult> {
         let mut done = Vec::new();
         for one in &self.seen {
             let outcome = call(one).await.map_err(|failure| why(&failure));
-            done.push(Done { node: one.status.node_name.clone(), outcome });
+            done.push(InstallResult { node: one.status.node_name.clone(), outcome });
         }
-        done.extend(self.silent.iter().map(|(node, why)| Done { node: node.clone(), outcome: Err(why.clone()) }));
+        done.extend(
+            self.silent.iter().map(|(node, why)| InstallResult { node: node.clone(), outcome: Err(why.clone()) }),
+        );
         done
     }
 }
@@ -148,7 +150,7 @@ pub(super) fn why(failure: &Failure) -> String {
 }
 
 /// Returns the table of each node's result.
-pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang, done: &[Done]) -> Report {
+pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang, done: &[InstallResult]) -> Report {
     let items = done.iter().map(|one| {
         json!({
             "node": one.node,
@@ -180,7 +182,7 @@ pub(super) fn report(
     session: &Session,
     kind: &'static str,
     head: Map<String, Value>,
-    done: &[Done],
+    done: &[InstallResult],
 ) -> Result<Exit, Failure> {
     session.out.report(&done_view(kind, head, session.out.lang, done))?;
     match done.iter().find_map(|one| Some((one.node.as_str(), one.outcome.as_ref().err()?))) {

@@ -5,7 +5,7 @@
 //! `InstallPageCertificate`, and the node keeps both only in memory. The web app keeps its key, so that each step replaces one
 //! file.
 
-use super::nodes::{Done, Nodes, Seen, why};
+use super::nodes::{InstallResult, Nodes, RespondingNode, why};
 use crate::authority::admit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -24,7 +24,7 @@ const TRUST_TIME_MAX: Duration = Duration::from_secs(10);
 const RENEWAL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// Returns the web apps that are connected to the reachable nodes.
-async fn calling(nodes: &Nodes) -> Vec<(&Seen, CallingPage)> {
+async fn calling(nodes: &Nodes) -> Vec<(&RespondingNode, CallingPage)> {
     let mut all = Vec::new();
     for one in &nodes.seen {
         all.extend(one.admin.list_pages().await.unwrap_or_default().pages.into_iter().map(|page| (one, page)));
@@ -41,13 +41,13 @@ pub(super) async fn await_trust(
 ) -> Vec<String> {
     let valid = known.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left != Some(0));
     let valid: BTreeSet<&str> = valid.filter_map(|known| Some(known.certificate.as_ref()?.identity.as_str())).collect();
-    let has_page = |one: &Seen| {
+    let has_page = |one: &RespondingNode| {
         valid.contains(Request::of_page(authority.cluster(), one.status.node_id).identity.to_string().as_str())
     };
     let until = Instant::now() + TRUST_TIME_MAX;
     loop {
         let pages = calling(nodes).await;
-        let is_behind = |one: &&Seen| {
+        let is_behind = |one: &&RespondingNode| {
             let mut own = pages.iter().filter(|(node, _)| node.status.node_id == one.status.node_id).peekable();
             (own.peek().is_none() && has_page(one))
                 || own.any(|(_, page)| !page.trusted_roots.iter().any(|trusted| trusted[..] == root.as_bytes()[..]))
@@ -67,7 +67,7 @@ pub(super) async fn under_old_root<'a>(
     nodes: &'a Nodes,
     authority: &Authority,
     root: &Fingerprint,
-) -> Result<Vec<(&'a Seen, CallingPage, IssuedRecord)>, Failure> {
+) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedRecord)>, Failure> {
     let (issued, now, root) = (authority.list()?, unix_seconds(SystemTime::now()), Some(root.to_string()));
     let old = calling(nodes).await.into_iter().filter_map(|(node, page)| {
         let fingerprint = Fingerprint::from_bytes(&page.fingerprint)?.to_string();
@@ -78,25 +78,29 @@ pub(super) async fn under_old_root<'a>(
 }
 
 /// Gives each web app under an old root a certificate under the signing root, and waits until the web app uses it.
-pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authority) -> Result<Vec<Done>, Failure> {
+pub(super) async fn renew(
+    session: &Session,
+    nodes: &Nodes,
+    authority: &Authority,
+) -> Result<Vec<InstallResult>, Failure> {
     let (until, root) = (Instant::now() + RENEWAL_TIME_MAX, authority.root());
-    let name = |node: &Seen| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
+    let name = |node: &RespondingNode| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
     // Keyed by the serial number of the old certificate.
-    let mut done: BTreeMap<String, Done> = BTreeMap::new();
+    let mut done: BTreeMap<String, InstallResult> = BTreeMap::new();
     loop {
         let mut old = under_old_root(nodes, authority, &root).await?;
         old.retain(|(.., record)| done.get(&record.serial).is_none_or(|one| one.outcome.is_ok()));
         if old.is_empty() || Instant::now() >= until {
             for (node, _, record) in old {
                 let why = Phrase("cli-web-app-did-not-load").to_string();
-                done.insert(record.serial, Done { node: name(node), outcome: Err(why) });
+                done.insert(record.serial, InstallResult { node: name(node), outcome: Err(why) });
             }
             return Ok(done.into_values().collect());
         }
         for (node, page, record) in old {
             if !page.request_pem.is_empty() && !done.contains_key(&record.serial) {
                 let outcome = sign(session, authority, node, page, &record).await.map_err(|failure| why(&failure));
-                done.insert(record.serial, Done { node: name(node), outcome });
+                done.insert(record.serial, InstallResult { node: name(node), outcome });
             }
         }
         sleep(ASK_EVERY).await;
@@ -106,7 +110,7 @@ pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authorit
 async fn sign(
     session: &Session,
     authority: &Authority,
-    node: &Seen,
+    node: &RespondingNode,
     page: CallingPage,
     old: &IssuedRecord,
 ) -> Result<String, Failure> {

@@ -7,7 +7,7 @@
 //! ```
 //! Nodes are renewed one at a time, so that a fault affects one node and the rest keep their certificates.
 
-use super::nodes::{Done, Nodes, Seen, report, why};
+use super::nodes::{InstallResult, Nodes, RespondingNode, report, why};
 use super::{issued_view, parse};
 use crate::authority::AuthorityArgs;
 use crate::authority::admit;
@@ -112,7 +112,7 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
     }
     let nodes = Nodes::look(session, authority).await?;
     let now_ms = when::now_ms();
-    let due: Vec<&Seen> =
+    let due: Vec<&RespondingNode> =
         nodes.seen.iter().filter(|one| args.now || args.leased || one.certificate.renewal_due_ms <= now_ms).collect();
     let mut done = Vec::new();
     if due.is_empty() {
@@ -133,12 +133,17 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
 }
 
 /// Renews these nodes' certificates one at a time, and stops at the first failure.
-pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen], terms: Option<Terms>) -> Vec<Done> {
-    let mut done: Vec<Done> = Vec::new();
+pub(super) async fn renew(
+    session: &Session,
+    authority: &Authority,
+    due: &[&RespondingNode],
+    terms: Option<Terms>,
+) -> Vec<InstallResult> {
+    let mut done: Vec<InstallResult> = Vec::new();
     for one in due {
         let outcome = renew_one(session, authority, one, terms.clone()).await.map_err(|failure| why(&failure));
         let failed = outcome.is_err();
-        done.push(Done { node: one.status.node_name.clone(), outcome });
+        done.push(InstallResult { node: one.status.node_name.clone(), outcome });
         if failed {
             break;
         }
@@ -149,7 +154,7 @@ pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen
 async fn renew_one(
     session: &Session,
     authority: &Authority,
-    one: &Seen,
+    one: &RespondingNode,
     terms: Option<Terms>,
 ) -> Result<String, Failure> {
     // The previous node may have failed because of its new certificate.
@@ -181,14 +186,14 @@ async fn renew_one(
 }
 
 /// If the CA uses revocation lists, sends new lists when any node's list is outdated or past half of its lifetime.
-async fn refresh_lists(authority: &Authority, nodes: &Nodes, done: &mut Vec<Done>) -> Result<(), Failure> {
+async fn refresh_lists(authority: &Authority, nodes: &Nodes, done: &mut Vec<InstallResult>) -> Result<(), Failure> {
     if !authority.has_lists()? {
         return Ok(());
     }
     let newest = nodes.seen.iter().map(|one| one.certificate.revocation_number).max().unwrap_or(0);
     let half_ms = i64::try_from(LIST_LIFETIME.as_millis() / 2).unwrap_or(i64::MAX);
     let soon = when::now_ms().saturating_add(half_ms);
-    let wants = |one: &Seen| {
+    let wants = |one: &RespondingNode| {
         one.certificate.revocation_number < newest.max(1) || one.certificate.revocation_next_update_ms < soon
     };
     if nodes.seen.iter().any(wants) {

@@ -7,7 +7,7 @@
 //! finish  no node shows a leaf under an old root: the bundle of the new one alone on every node
 //! ```
 
-use super::nodes::{Done, Nodes, Seen, report};
+use super::nodes::{InstallResult, Nodes, RespondingNode, report};
 use super::pages;
 use super::renew::renew;
 use crate::authority::AuthorityArgs;
@@ -89,7 +89,7 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
         return Err(Failure::NotThisStep { why });
     }
     trusted_here(session, &root)?;
-    let old: Vec<&Seen> = nodes.seen.iter().filter(|one| !is(&one.certificate.root, &root)).collect();
+    let old: Vec<&RespondingNode> = nodes.seen.iter().filter(|one| !is(&one.certificate.root, &root)).collect();
     let is_begun = plantao_client::pki::roots_in(authority.roots_pem().as_bytes())?.len() > 1;
     if is_begun {
         warn_of_pages(session, &nodes, &authority, &root).await?;
@@ -182,7 +182,7 @@ async fn open(args: &StepArgs, session: &Session) -> Result<(Authority, Nodes), 
 }
 
 /// Sends the nodes a revocation list for every trusted root, if the CA uses such lists.
-async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<Done>, Failure> {
+async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<InstallResult>, Failure> {
     if !authority.has_lists()? {
         return Ok(Vec::new());
     }

@@ -31,14 +31,14 @@ pub(crate) enum ProtectCommand {
     #[command(mut_group("Terms", |group| group.required(true)), about = "help-protect-set")]
     Set {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[command(flatten)]
         terms: Terms,
     },
     #[command(about = "help-protect-restore")]
     Restore {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[arg(long, value_name = "TIME", help = "help-protect-restore-at")]
         at: Option<String>,
         #[command(flatten)]
@@ -47,7 +47,7 @@ pub(crate) enum ProtectCommand {
     #[command(about = "help-protect-prune")]
     Prune {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = pruning_ms, help = "help-protect-prune-for-ms")]
         for_ms: u32,
         #[arg(long, conflicts_with = "for_ms", help = "help-protect-prune-end")]
@@ -56,16 +56,16 @@ pub(crate) enum ProtectCommand {
     #[command(about = "help-protect-undelete")]
     Undelete {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[arg(long, value_name = "TIME", help = "help-protect-undelete-since")]
         since: Option<String>,
     },
     #[command(about = "help-protect-repair")]
-    Repair(Named),
+    Repair(ComputerArgument),
     #[command(about = "help-protect-renew")]
     Renew {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[command(flatten)]
         sources: Sources,
         #[command(flatten)]
@@ -74,14 +74,14 @@ pub(crate) enum ProtectCommand {
     #[command(about = "help-protect-remove")]
     Remove {
         #[command(flatten)]
-        of: Named,
+        of: ComputerArgument,
         #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Named {
+pub(crate) struct ComputerArgument {
     #[arg(value_name = "COMPUTER", value_parser = name, help = "help-protect-named-computer")]
     pub(super) computer: String,
 }

@@ -5,7 +5,7 @@ use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
-use crate::session::{Named, Session};
+use crate::session::{ConfirmationSubject, Session};
 use crate::when;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
@@ -59,7 +59,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
         session.out.report(&report(lang, &before, &would, false))?;
         return Ok(Exit::Done);
     }
-    session.confirm_name(args.confirm.as_deref(), Named::Network, &before.cluster_name, &label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Network, &before.cluster_name, &label)?;
     let done = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
         Ok(done) => done,
         // The node may have stopped before its response arrived. Its incarnation will show whether it recovered.

@@ -19,7 +19,7 @@ use plantao_message::{code, text};
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
 use plantao_text::say;
 use scope::ScopeArgs;
-use view::Shown;
+use view::PlanView;
 
 /// Digits of a plan's number in a command: enough to distinguish two plans.
 const PLAN_DIGITS: usize = 8;
@@ -104,20 +104,20 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
             shown.plan.summary.plan_digest.clone()
         },
     };
-    let mut done = view::Done::default();
+    let mut done = view::RestoreProgress::default();
     let cluster = session.decided_cluster()?;
     let on_done = |restored: &_| {
         bar.inc(done.add(restored));
     };
     let left = Box::pin(cluster.apply_restore(request, on_done)).await;
     bar.finish_and_clear();
-    let left = Shown { plan: left?, ..shown };
+    let left = PlanView { plan: left?, ..shown };
     session.out.report(&left.done_report(&people, done))?;
     Ok(left.exit())
 }
 
 /// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
-async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Zone, Names), Failure> {
+async fn ask(args: &ScopeArgs, session: &Session) -> Result<(PlanView, Zone, Names), Failure> {
     let cluster = session.decided_cluster()?;
     args.check_times(&session.zone)?;
     let zones = session.unit_zones(&cluster).await?;
@@ -125,5 +125,5 @@ async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Zone, Names)
     let request = PlanRestoreRequest { scope: Some(asked.scope.clone()), at_ms: asked.at_ms };
     let plan = Box::pin(cluster.plan_restore(request)).await?;
     let names = agenda::directory(session, &cluster).await;
-    Ok((Shown { asked, plan, command: args.command(&session.global) }, zones, names))
+    Ok((PlanView { asked, plan, command: args.command(&session.global) }, zones, names))
 }

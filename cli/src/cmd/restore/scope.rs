@@ -54,7 +54,7 @@ struct Of {
 
 /// The scope with its names and times resolved.
 #[derive(Debug)]
-pub(super) struct Asked {
+pub(super) struct ResolvedScope {
     pub(super) scope: RestoreScope,
     pub(super) at_ms: i64,
     /// The zone in which `--at` and `--day` were read.
@@ -75,7 +75,7 @@ impl ScopeArgs {
     }
 
     /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
-    pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<Asked, Failure> {
+    pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<ResolvedScope, Failure> {
         let (mut scope, name) = (self.objects(cluster).await?, self.of.changed_by.as_deref());
         let request =
             DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
@@ -97,7 +97,7 @@ impl ScopeArgs {
             let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));
             concerned.map(|duplicate| (ids::text(duplicate), ids::text(main))).collect()
         });
-        Ok(Asked { scope, at_ms: zone.parse(self.time())?, zone, merges })
+        Ok(ResolvedScope { scope, at_ms: zone.parse(self.time())?, zone, merges })
     }
 
     /// The scope without its day and its author.

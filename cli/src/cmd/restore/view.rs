@@ -1,7 +1,7 @@
 //! A plan for people and programs: old and new side by side, then what is left and why, then the next command.
 
 use super::PLAN_DIGITS;
-use super::scope::Asked;
+use super::scope::ResolvedScope;
 use crate::cmd::agenda::{People, author, slot_value};
 use crate::cmd::audit::module_name;
 use crate::exit::Exit;
@@ -19,9 +19,9 @@ use std::collections::BTreeMap;
 
 /// The counts of the items that have been restored so far.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Done(Counts);
+pub(super) struct RestoreProgress(Counts);
 
-impl Done {
+impl RestoreProgress {
     /// Counts a batch of restored items, and returns its size.
     pub(super) fn add(&mut self, restored: &Restored) -> u64 {
         let count = restored.ids.len() as u64;
@@ -41,8 +41,8 @@ fn add(counts: &mut Counts, module: Module, count: u64) {
 
 /// A plan, and the request that produced it.
 #[derive(Debug)]
-pub(super) struct Shown {
-    pub(super) asked: Asked,
+pub(super) struct PlanView {
+    pub(super) asked: ResolvedScope,
     pub(super) plan: RestorePlan,
     /// The command that applies the plan, without its reason.
     pub(super) command: String,
@@ -73,7 +73,7 @@ impl Counts {
     }
 }
 
-impl Shown {
+impl PlanView {
     /// Succeeds if the whole scope is restored. Items that were created later always stay, and do not count as failures.
     pub(super) fn exit(&self) -> Exit {
         let stays = |item: &RestoreItem| item.obstacle() == RestoreObstacle::MadeSince;
@@ -107,7 +107,7 @@ impl Shown {
     }
 
     /// The report of `undo apply`.
-    pub(super) fn done_report(&self, people: &People<'_>, done: Done) -> Report {
+    pub(super) fn done_report(&self, people: &People<'_>, done: RestoreProgress) -> Report {
         let lang = people.lang;
         let mut footer = Vec::new();
         if done.0 == Counts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
@@ -167,7 +167,7 @@ impl Shown {
 
     /// Returns the title: the time that is restored, in the time zone in which it was parsed.
     fn title(&self, lang: Lang) -> String {
-        let Asked { zone, at_ms, .. } = &self.asked;
+        let ResolvedScope { zone, at_ms, .. } = &self.asked;
         say!(lang, "undo-title", at = format!("{}, {}", zone.minute(*at_ms, lang), zone.names_at(*at_ms)))
     }
 
@@ -176,12 +176,18 @@ impl Shown {
         Table { pairs: true, footer: [vec![self.title(lang)], footer].concat(), ..Table::default() }
     }
 
-    fn report(&self, kind: &'static str, done: Option<Done>, people: &People<'_>, footer: Vec<String>) -> Report {
+    fn report(
+        &self,
+        kind: &'static str,
+        done: Option<RestoreProgress>,
+        people: &People<'_>,
+        footer: Vec<String>,
+    ) -> Report {
         let summary = &self.plan.summary;
         let mut head = list_head(summary.as_of.as_ref());
         head.insert("at".to_owned(), when::rfc3339(self.asked.at_ms).into());
         head.insert("zone".to_owned(), self.asked.zone.name().into());
-        if let Some(Done(counts)) = done {
+        if let Some(RestoreProgress(counts)) = done {
             let Counts { appointments, patients, records } = counts;
             let restored = json!({ "appointments": appointments, "patients": patients, "records": records });
             head.insert("restored".to_owned(), restored);
@@ -413,7 +419,7 @@ pub(crate) mod samples {
         ]
     }
 
-    fn report(lang: Lang, show: impl Fn(&Shown, &People<'_>) -> Report, items: Vec<RestoreItem>) -> Report {
+    fn report(lang: Lang, show: impl Fn(&PlanView, &People<'_>) -> Report, items: Vec<RestoreItem>) -> Report {
         let count = |leave| items.iter().filter(|item| (item.action() == RestoreAction::Leave) == leave).count() as u64;
         let denied = Denied { module: Module::Records.into(), count: 50, roles: vec!["clinician".into()] };
         let summary = RestoreSummary {
@@ -428,20 +434,21 @@ pub(crate) mod samples {
         let people = People { lang, zone: &zone, names: &names };
         let command = "plantao undo apply --unit centro --at '21/11/2026 14:32'".to_owned();
         let plan = RestorePlan { items, summary };
-        let asked = Asked { scope: RestoreScope::default(), at_ms: MOMENT, zone: zone.clone(), merges: Vec::new() };
-        show(&Shown { asked, plan, command }, &people)
+        let asked =
+            ResolvedScope { scope: RestoreScope::default(), at_ms: MOMENT, zone: zone.clone(), merges: Vec::new() };
+        show(&PlanView { asked, plan, command }, &people)
     }
 
     pub(crate) fn plan(lang: Lang) -> Report {
-        report(lang, Shown::plan_report, items())
+        report(lang, PlanView::plan_report, items())
     }
 
     pub(crate) fn nothing(lang: Lang) -> Report {
-        report(lang, Shown::plan_report, Vec::new())
+        report(lang, PlanView::plan_report, Vec::new())
     }
 
     pub(crate) fn applied(lang: Lang) -> Report {
-        let done = Done(Counts { appointments: 357, patients: 1, records: 50 });
+        let done = RestoreProgress(Counts { appointments: 357, patients: 1, records: 50 });
         let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
         report(lang, |shown, people| shown.done_report(people, done), left)
     }

@@ -14,7 +14,7 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use crate::retry::RetryPolicy;
-use crate::services::{limited, written};
+use crate::services::{limited, parse_outcome};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
@@ -108,7 +108,7 @@ impl Cluster {
             match answer.step {
                 Some(Step::NextSequence(next)) if next > sequence => {}
                 Some(Step::Outcome(outcome)) => {
-                    written(Some(outcome.clone()), request_id, 1)?;
+                    parse_outcome(Some(outcome.clone()), request_id, 1)?;
                     return Ok(Some(v1::ImageCommitted { as_of: None, outcome: Some(outcome), image: answer.image }));
                 }
                 _ => break,

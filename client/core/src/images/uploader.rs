@@ -18,7 +18,7 @@ use crate::connect::Cluster;
 use crate::error::{Answer, Error};
 use crate::id::Id;
 use crate::retry;
-use crate::services::{LINEARIZABLE, limited, written};
+use crate::services::{LINEARIZABLE, limited, parse_outcome};
 use crate::silence::Watchdog;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -403,7 +403,7 @@ impl<'a> Uploader<'a> {
                 };
             }
         };
-        let begun = written(answer.begun, request_id, 1);
+        let begun = parse_outcome(answer.begun, request_id, 1);
         if self.cluster.redated_if_refused(&header, &begun).is_some() {
             // The resumable upload takes over, with deadlines that are corrected by the cluster's clock.
             return Ok(None);
@@ -546,7 +546,7 @@ impl<'a> Uploader<'a> {
 
     fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
         self.cluster.note_outcome(committed.outcome.as_ref());
-        written(committed.outcome.clone(), self.upload, 1)?;
+        parse_outcome(committed.outcome.clone(), self.upload, 1)?;
         let image = committed.image.as_ref().ok_or(Error::Protocol(Phrase("client-image-missing").local()))?;
         if image.id != self.file.id.as_bytes().as_slice() {
             return Err(Error::Protocol("the acknowledgement of another image").into());

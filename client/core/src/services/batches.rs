@@ -1,9 +1,9 @@
 //! Many writes in one call.
 
-use super::{Written, decided};
+use super::{Written, into_write_result};
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::retry::{Answered, Intent};
+use crate::retry::{Intent, RetriedResponse};
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -19,18 +19,23 @@ impl Cluster {
             let is_new = request.header.is_none();
             let header = self.header(request.header.take())?;
             request.header = Some(header.clone());
-            let (request_id, until) = self.life(&header);
+            let (request_id, until) = self.id_and_deadline(&header);
             let answered = self.retry(Intent::Write { request_id }, until, Call::new(request.clone())).await?;
-            let Answered { message, attempts, doubtful, may_wait, endpoint } =
+            let RetriedResponse { message, attempts, may_be_applied, may_be_in_outbox, endpoint } =
                 answered.map(Decoded::response_to::<v1::WriteBatchRequest>);
             if message.outcomes.len() != request.writes.len() {
                 return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
             }
             let answer = |outcome| {
                 self.note_outcome(Some(&outcome));
-                let answered =
-                    Answered { message: (Some(outcome), ()), attempts, doubtful, may_wait, endpoint: endpoint.clone() };
-                decided(request_id, answered).map(|(written, ())| written)
+                let answered = RetriedResponse {
+                    message: (Some(outcome), ()),
+                    attempts,
+                    may_be_applied,
+                    may_be_in_outbox,
+                    endpoint: endpoint.clone(),
+                };
+                into_write_result(request_id, answered).map(|(written, ())| written)
             };
             let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
             let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_if_refused(&header, first));

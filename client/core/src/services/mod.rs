@@ -47,7 +47,7 @@ pub use watch::{WatchError, WatchEvent};
 use crate::connect::Cluster;
 use crate::error::{Answer, Error, Held, Refusal};
 use crate::id::Id;
-use crate::retry::{self, Answered, Intent, WRITE_LIFETIME_MAX};
+use crate::retry::{self, Intent, RetriedResponse, WRITE_LIFETIME_MAX};
 use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
 use plantao_message::{Phrase, code};
@@ -123,8 +123,8 @@ impl Cluster {
         Box::pin(async move {
             let call = &call;
             let write = |header: v1::RequestHeader| async move {
-                let told = self.write_with_response(&header, call(header.clone()), |answer| (outcome(answer), ()));
-                Ok(told.await?.0)
+                let extra = self.write_with_response(&header, call(header.clone()), |answer| (outcome(answer), ()));
+                Ok(extra.await?.0)
             };
             match given {
                 Some(header) => write(header).await,
@@ -140,10 +140,10 @@ impl Cluster {
         call: Call,
         split: impl FnOnce(Decoded) -> (Option<v1::WriteOutcome>, T),
     ) -> Result<(Written, T), Error> {
-        let (request_id, until) = self.life(header);
+        let (request_id, until) = self.id_and_deadline(header);
         let answered = self.retry(Intent::Write { request_id }, until, call).await?.map(split);
         self.note_outcome(answered.message.0.as_ref());
-        decided(request_id, answered)
+        into_write_result(request_id, answered)
     }
 
     /// Runs a write with a new header, and retries once if it was refused only because this computer's clock is wrong.
@@ -173,7 +173,7 @@ impl Cluster {
         intent: Intent,
         until: Instant,
         call: Call,
-    ) -> BoxFuture<'_, Result<Answered<Decoded>, Error>> {
+    ) -> BoxFuture<'_, Result<RetriedResponse<Decoded>, Error>> {
         Box::pin(retry::call(self, intent, until, move |channel, timeout| call.send(channel, self.timed((), timeout))))
     }
 
@@ -211,7 +211,7 @@ impl Cluster {
     }
 
     /// Returns a write's request id, and the deadline for its retries.
-    fn life(&self, header: &v1::RequestHeader) -> (Id, Instant) {
+    fn id_and_deadline(&self, header: &v1::RequestHeader) -> (Id, Instant) {
         // The node refuses an id of the wrong length, so the placeholder never stands for a real outcome.
         let request_id = Id::from_wire(&header.request_id).unwrap_or(Id::from_bytes([0; 16]));
         let left_ms = header.not_after_ms.saturating_sub(self.clock().now_ms());
@@ -232,16 +232,22 @@ pub(crate) fn typed<R: Unary>(
     Box::pin(async move { Ok(answer.await?.response_to::<R>()) })
 }
 
-fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {
-    let (outcome, told) = answered.message;
-    // Three refusals leave the outcome of an earlier attempt unknown. An expired request may have been applied in time, and its
-    // outcome is kept only until the deadline. A cut-off node does not know the outcome either. And an object that this node
-    // lacks may wait in another node's outbox, with the earlier attempt behind it.
-    match written(outcome, request_id, answered.attempts) {
-        Err(Error::Refused(refusal))
-            if ((refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional) && answered.doubtful)
-                || (refusal.code == code::UNKNOWN_OBJECT && answered.may_wait) =>
-        {
+fn into_write_result<T>(
+    request_id: Id,
+    answered: RetriedResponse<(Option<v1::WriteOutcome>, T)>,
+) -> Result<(Written, T), Error> {
+    let (outcome, extra) = answered.message;
+    // Three refusals leave the outcome of an earlier attempt unknown.
+    let hides_earlier_attempt = |refusal: &Refusal| {
+        // An expired request may have been applied in time, and its outcome is kept only until the deadline. A cut-off node
+        // does not know the outcome either.
+        let node_cannot_know = refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional;
+        // An object that this node lacks may wait in another node's outbox, with the earlier attempt behind it.
+        let lacks_object = refusal.code == code::UNKNOWN_OBJECT;
+        (node_cannot_know && answered.may_be_applied) || (lacks_object && answered.may_be_in_outbox)
+    };
+    match parse_outcome(outcome, request_id, answered.attempts) {
+        Err(Error::Refused(refusal)) if hides_earlier_attempt(&refusal) => {
             let last = Answer {
                 grpc: Code::Ok,
                 text: refusal.text,
@@ -253,12 +259,16 @@ fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>)
             };
             Err(Error::Unknown { request_id, last: Box::new(last) })
         }
-        written => Ok((written?, told)),
+        written => Ok((written?, extra)),
     }
 }
 
 /// Converts a write's outcome from the wire into a result.
-pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempts: u32) -> Result<Written, Error> {
+pub(crate) fn parse_outcome(
+    outcome: Option<v1::WriteOutcome>,
+    request_id: Id,
+    attempts: u32,
+) -> Result<Written, Error> {
     let outcome = outcome.ok_or(Error::Protocol(Phrase("client-outcome-missing").local()))?;
     let index = outcome.index;
     match outcome.outcome.ok_or(Error::Protocol("an outcome of an unknown kind"))? {
@@ -313,11 +323,17 @@ mod tests {
 
     #[test]
     fn missing_object_is_an_unknown_outcome_if_an_earlier_attempt_may_be_in_an_outbox() {
-        let refused = |code, may_wait| {
+        let refused = |code, may_be_in_outbox| {
             let rejection = v1::write_outcome::Outcome::Rejection(v1::Rejection { code, ..Default::default() });
             let message = (Some(v1::WriteOutcome { outcome: Some(rejection), ..Default::default() }), ());
-            let answered = Answered { message, attempts: 2, doubtful: true, may_wait, endpoint: String::new() };
-            decided(Id::from_bytes([1; 16]), answered)
+            let answered = RetriedResponse {
+                message,
+                attempts: 2,
+                may_be_applied: true,
+                may_be_in_outbox,
+                endpoint: String::new(),
+            };
+            into_write_result(Id::from_bytes([1; 16]), answered)
         };
         assert!(matches!(refused(code::UNKNOWN_OBJECT, true), Err(Error::Unknown { .. })));
         assert!(matches!(refused(code::UNKNOWN_OBJECT, false), Err(Error::Refused(_))));

@@ -4,7 +4,7 @@
 use super::certificate::Leaf;
 use super::clock::ClockFault;
 use super::credentials::Credentials;
-use super::gather::Gathered;
+use super::gather::CoalescingStream;
 use super::guard::Guarded;
 use super::revocation::Revocations;
 use super::time_floor::TimeFloor;
@@ -327,7 +327,7 @@ struct Connector {
 }
 
 impl tower::Service<Uri> for Connector {
-    type Response = TokioIo<Gathered<ClientConnection>>;
+    type Response = TokioIo<CoalescingStream<ClientConnection>>;
     type Error = ConnectError;
     type Future = Later<'static, Result<Self::Response, ConnectError>>;
 
@@ -342,6 +342,6 @@ impl tower::Service<Uri> for Connector {
             return Box::pin(std::future::ready(Err(shunned)));
         }
         let connecting = (self.dial)();
-        Box::pin(async move { Ok(TokioIo::new(Gathered::new(connecting.await?))) })
+        Box::pin(async move { Ok(TokioIo::new(CoalescingStream::new(connecting.await?))) })
     }
 }

@@ -22,7 +22,7 @@ const BYTES_MAX: usize = 16 * 1024;
 const DEFERRED_FLUSHES_MAX: u32 = 4;
 
 /// Wraps a stream and combines its small writes into few large ones.
-pub struct Gathered<S> {
+pub struct CoalescingStream<S> {
     stream: S,
     waiting: BytesMut,
     /// Something was written since the last flush.
@@ -31,20 +31,20 @@ pub struct Gathered<S> {
     is_heard: bool,
 }
 
-impl<S> fmt::Debug for Gathered<S> {
+impl<S> fmt::Debug for CoalescingStream<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Gathered").field("waiting", &self.waiting.len()).finish_non_exhaustive()
+        f.debug_struct("CoalescingStream").field("waiting", &self.waiting.len()).finish_non_exhaustive()
     }
 }
 
-impl<S> Gathered<S> {
+impl<S> CoalescingStream<S> {
     /// Wraps a connection on which nothing was sent yet.
     pub fn new(stream: S) -> Self {
         Self { stream, waiting: BytesMut::new(), is_fresh: false, put_off: 0, is_heard: false }
     }
 }
 
-impl<S: AsyncWrite + Unpin> Gathered<S> {
+impl<S: AsyncWrite + Unpin> CoalescingStream<S> {
     fn send(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         while self.waiting.has_remaining() {
             let written = ready!(Pin::new(&mut self.stream).poll_write(cx, &self.waiting))?;
@@ -71,7 +71,7 @@ impl<S: AsyncWrite + Unpin> Gathered<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Gathered<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for CoalescingStream<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let read = Pin::new(&mut self.stream).poll_read(cx, buf);
         self.is_heard |= read.is_ready();
@@ -79,7 +79,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Gathered<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Gathered<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for CoalescingStream<S> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match ready!(self.gather(cx, &[IoSlice::new(buf)]))? {
             Some(taken) => Poll::Ready(Ok(taken)),
@@ -156,17 +156,17 @@ mod tests {
         }
     }
 
-    fn write(line: &mut Gathered<Line>, bytes: &[u8]) {
+    fn write(line: &mut CoalescingStream<Line>, bytes: &[u8]) {
         let cx = &mut Context::from_waker(Waker::noop());
         assert!(matches!(Pin::new(&mut *line).poll_write(cx, bytes), Poll::Ready(Ok(taken)) if taken == bytes.len()));
     }
 
-    fn flush(line: &mut Gathered<Line>) {
+    fn flush(line: &mut CoalescingStream<Line>) {
         assert!(Pin::new(line).poll_flush(&mut Context::from_waker(Waker::noop())).is_ready());
     }
 
-    fn heard() -> Gathered<Line> {
-        let mut line = Gathered::new(Line::default());
+    fn heard() -> CoalescingStream<Line> {
+        let mut line = CoalescingStream::new(Line::default());
         let mut byte = [0];
         let cx = &mut Context::from_waker(Waker::noop());
         assert!(Pin::new(&mut line).poll_read(cx, &mut ReadBuf::new(&mut byte)).is_ready());
@@ -210,7 +210,7 @@ mod tests {
 
     #[tokio::test]
     async fn nothing_is_buffered_before_the_first_read_or_after_shutdown() {
-        let mut line = Gathered::new(Line::default());
+        let mut line = CoalescingStream::new(Line::default());
         write(&mut line, b"preface");
         assert_eq!(line.stream.writes, [b"preface"]);
         let mut line = heard();

@@ -42,7 +42,7 @@ pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use distrust::{Distrust, is_unknown_issuer};
 pub use door::{DoorKey, DoorKeyError, certificate_at, certificate_fits};
-pub use gather::Gathered;
+pub use gather::CoalescingStream;
 pub use guard::Guarded;
 pub use line::Line;
 pub use marks::Marks;

@@ -12,7 +12,7 @@ use crate::agenda::Slot;
 use crate::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::level;
 use crate::row::{key, prefix, put, read};
-use crate::rule::Case;
+use crate::rule::RuleContext;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
@@ -130,13 +130,13 @@ pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, Vie
 
 /// Adds the row of a booking's new version, if the cluster's format level stores versions.
 pub(super) fn add(
-    case: &Case<'_>,
+    context: &RuleContext<'_>,
     changes: &mut Changes,
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
 ) -> Result<(), ViewFault> {
-    let view = case.view;
+    let view = context.view;
     if level::level(view)? < level::LEVEL_3 {
         return Ok(());
     }
@@ -149,7 +149,7 @@ pub(super) fn add(
     put(
         changes,
         appointment_version_key(id, after.version),
-        &AppointmentVersionRow { reason_version, made_at: case.made_at, ..AppointmentVersionRow::of(after) },
+        &AppointmentVersionRow { reason_version, made_at: context.made_at, ..AppointmentVersionRow::of(after) },
     );
     Ok(())
 }

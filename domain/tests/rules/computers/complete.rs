@@ -3,7 +3,7 @@
 use super::*;
 use crate::erasure::clinic_at;
 use plantao_domain::archive::{CopyContent, CopyEvent, CopyKind, CopyMedium, GiveUpChunks, NoteCopy, ReportCopy};
-use plantao_domain::privacy::{DeclareStolen, Holder};
+use plantao_domain::privacy::{DeclareStolen, KeyHolder};
 
 fn promised(serial: u16) -> Command {
     let file = StoreFile { flaw: Some(Flaw::Unreported), ..store_at(Snapshot, serial, 100, (1, 1)) };
@@ -41,7 +41,7 @@ pub(crate) fn samples() -> Vec<Command> {
         fail(2),
         attach(Some("Azul")),
         Command::NoteCopy(NoteCopy { copy: disk(), content: None }),
-        Command::DeclareStolen(DeclareStolen(Holder::Copy(disk()))),
+        Command::DeclareStolen(DeclareStolen(KeyHolder::Copy(disk()))),
         Command::GiveUpChunks(GiveUpChunks(vec![ChunkId::from_bytes(bytes_of(9))])),
     ]
 }
@@ -101,7 +101,7 @@ fn only_a_complete_snapshot_is_protected_and_pruning_keeps_the_last_one() {
 }
 
 #[test]
-fn a_refused_deletion_ends_the_permission_and_brings_back_what_it_deleted() {
+fn refused_deletion_ends_the_pruning_permission_and_undeletes_its_files() {
     let mut world = office_at(7);
     store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3)]);
     done(&mut world, [set_quota(1 << 30), allow_pruning(PRUNING_MS_MAX)]);
@@ -162,6 +162,6 @@ fn disk_keeps_its_name_with_an_older_cli_and_cannot_be_declared_stolen_while_in_
     let mut world = clinic_at(6);
     done(&mut world, [attach(Some("Azul")), attach(None)]);
     assert!(rows::archive_copies(&world.rows).unwrap()[0].1.label(disk()).starts_with("Azul (1c"));
-    let stolen = Command::DeclareStolen(DeclareStolen(Holder::Copy(disk())));
+    let stolen = Command::DeclareStolen(DeclareStolen(KeyHolder::Copy(disk())));
     assert_eq!(world.send(stolen), rejected(Rejection::StillAMember));
 }

@@ -227,7 +227,7 @@ impl Model {
 
     fn undo(&mut self, since: i64) {
         let at = self.next_time();
-        if self.send(undo(since), self.is_gone(at).then_some(Rejection::Unknown { what: What::Computer })) {
+        if self.send(undo(since), self.is_gone(at).then_some(Rejection::Unknown { what: ObjectKind::Computer })) {
             (self.removed_at, self.pruning_until) = (None, 0);
             for file in self.files.values_mut() {
                 file.deleted_at.take_if(|deleted_at| *deleted_at >= since && at < *deleted_at + 30 * DAY);

@@ -55,8 +55,9 @@ fn an_erasure_does_to_each_kind_of_row_what_it_declares() {
 fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffects>) {
     let patients: Vec<PatientId> = ids(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
     let keys = patients.iter().map(|id| (*id, rows::data_key(&world.rows, KeyOwner::Patient(*id)).unwrap().unwrap()));
-    let line = |(id, key): (_, WrappedKey)| Listed { key: key.key_id, at: time(world.now + 1), patient: Some(id) };
-    let lines: Vec<Listed> = keys.filter(|(_, key)| !key.is_erased()).map(line).collect();
+    let line =
+        |(id, key): (_, WrappedKey)| ErasureListEntry { key: key.key_id, at: time(world.now + 1), patient: Some(id) };
+    let lines: Vec<ErasureListEntry> = keys.filter(|(_, key)| !key.is_erased()).map(line).collect();
     if lines.is_empty() {
         return;
     }

@@ -110,7 +110,7 @@ fn listed_registration_is_separated_from_those_merged_with_it_at_the_restored_ti
 #[test]
 fn a_verified_list_erases_at_once_and_only_the_holders_of_its_keys() {
     let mut world = clinic();
-    let wrong = Listed { key: key(88), at: time(START), patient: Some(patient(3)) };
+    let wrong = ErasureListEntry { key: key(88), at: time(START), patient: Some(patient(3)) };
     let wrong = Command::LoadErasureList(LoadList { lines: vec![wrong], is_verified: true });
     assert_eq!(world.send(wrong), confirmed(0, true));
     let command = load(&world, &[4, 99], true);

@@ -10,7 +10,9 @@ use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
 use plantao_node_data::requests::outbox::deliver_requests;
 use plantao_node_data::requests::{index_patients, submit_reads};
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
-use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_lead, watch_links};
+use plantao_node_raft::consensus::{
+    PeerAddresses, Tenures, checkpoints, snapshots, watch_for_stalled_leader, watch_links,
+};
 use plantao_node_raft::disk_probe::probe_disk;
 use plantao_node_raft::disk_space::watch_disk_space;
 use plantao_node_services::compact::Compactor;
@@ -23,7 +25,7 @@ use plantao_node_services::privacy::{Purger, Steward};
 use plantao_node_services::tasks::{Supervisor, Task};
 use plantao_node_services::telemetry::metrics;
 use plantao_node_store::crypto::SlotFile;
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::storage::fs::DataDir;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -44,8 +46,8 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
         let (consensus, us, channels, about) = parts.clone();
         watch_links(consensus, us, channels, about)
     });
-    let recognition = core.consensus.recognition().clone();
-    tasks.supervise(Task::Peers, move || recognition.clone().keep_peers());
+    let rollback_detector = core.consensus.rollback_detector().clone();
+    tasks.supervise(Task::Peers, move || rollback_detector.clone().keep_saving_peers());
     let (directory, reserve, space) =
         (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
@@ -77,7 +79,7 @@ impl App {
         let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
             let keep = Unseal {
-                place: SlotPlace { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
+                place: SlotOwner { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
                 slot,
                 secret: slot_secret(config, source)?,
                 cost: passphrase_cost(config)?,
@@ -146,7 +148,7 @@ impl App {
             }
         });
         let consensus = self.core.consensus.clone();
-        self.tasks.supervise(Task::StalledLead, move || watch_lead(consensus.clone()));
+        self.tasks.supervise(Task::StalledLead, move || watch_for_stalled_leader(consensus.clone()));
         let succession = self.core.succession.clone();
         self.tasks.supervise(Task::Succession, move || succession.clone().watch());
         let members = self.members.clone();

@@ -56,7 +56,7 @@ impl Budgets {
         };
         let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.actor_id).unwrap_or_default();
         let is_lasting = LASTING_STREAMS.contains(&head.uri.path());
-        let body = if is_lasting { budget.meter_lasting(caller, body) } else { budget.meter(caller, body) }?;
+        let body = if is_lasting { budget.meter_long_lived(caller, body) } else { budget.meter(caller, body) }?;
         Ok(Request::from_parts(head, body))
     }
 }

@@ -5,7 +5,7 @@ use super::platform::Platform;
 use crate::config::Config;
 use futures_util::future::join_all;
 use plantao_message::Text;
-use plantao_node_raft::consensus::Affiliation;
+use plantao_node_raft::consensus::ClusterIdentity;
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_services::join::seeds;
 use plantao_node_store::storage::fs::DataDir;
@@ -24,7 +24,7 @@ pub async fn report_failure(config: &Config, why: &Text) {
     let (Ok(identity), Ok(tls)) = (NodeIdentity::load(&data.identity()), certificates(config, &platform.clock)) else {
         return;
     };
-    let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+    let us = ClusterIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
     let channels = PeerChannels::new(tls.client());
     let tell = async |(node, address): (u64, String)| {
         let (header, text) = (Some(us.header(node)), Some(why.into()));

@@ -2,7 +2,7 @@
 //! stopped node use these parts. Nothing here listens on a port.
 
 use super::platform::Platform;
-use super::storage::{self, Opened, Place, Rows, Verification};
+use super::storage::{self, OpenedStorage, Place, Rows, Verification};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
@@ -16,8 +16,8 @@ use plantao_node_raft::consensus::clocks::PeerClocks;
 use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::profile::Preference;
 use plantao_node_raft::consensus::{
-    Affiliation, Announcement, Begun, Chains, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts,
-    RollbackDetector, Succession, TransferError, offline,
+    Announcement, ClusterIdentity, Consensus, DigestComparer, DiskSpaceTable, FastFailover, Forwarder, Network,
+    Parts as RaftParts, ReplicationPacer, RollbackDetector, StartState, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_services::keys::RootSlots;
@@ -54,7 +54,7 @@ pub struct Core {
     pub forwarder: Forwarder,
     /// Detects that the leader's process has ended. It lives as long as Raft, because calls outlast the services that accepted
     /// them.
-    pub(super) succession: Succession,
+    pub(super) succession: FastFailover,
     pub keyring: Arc<Keyring>,
     /// `None` on a node that never holds the root key.
     pub(super) root_slots: Option<Arc<RootSlots>>,
@@ -182,7 +182,7 @@ impl Core {
         Self::open_rows(config, tls, channels, platform, Rows::First, None)
     }
 
-    /// As `open`, but `rows` says when to verify or rebuild the rows. `begun` is set if this process has already recorded its
+    /// As `open`, but `rows` says when to verify or rebuild the rows. `start_state` is set if this process has already recorded its
     /// start.
     pub(super) fn open_rows<'a>(
         config: &'a Config,
@@ -190,10 +190,10 @@ impl Core {
         channels: PeerChannels,
         platform: &'a Platform,
         rows: Rows,
-        begun: Option<Begun>,
+        start_state: Option<StartState>,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
         // The future is boxed for the same reason as in `App::start`.
-        Box::pin(Self::open_unboxed(config, tls, channels, platform, rows, begun))
+        Box::pin(Self::open_unboxed(config, tls, channels, platform, rows, start_state))
     }
 
     async fn open_unboxed(
@@ -202,7 +202,7 @@ impl Core {
         channels: PeerChannels,
         platform: &Platform,
         rows: Rows,
-        begun: Option<Begun>,
+        start_state: Option<StartState>,
     ) -> anyhow::Result<Self> {
         let Platform { clock, entropy, storage: parts, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
@@ -223,21 +223,25 @@ impl Core {
         levels.check_mark().map_err(too_old)?;
         let storage = storage_key(config, &data, &identity)?;
         let seal = Arc::new(
-            StorageSeal::new(storage, identity.cluster, identity.node, &*entropy).following(Arc::clone(&levels)),
+            StorageSeal::new(storage, identity.cluster, identity.node, &*entropy).with_levels(Arc::clone(&levels)),
         );
         let place = Place { parts, data: data.clone(), identity: identity.clone(), seal: Arc::clone(&seal) };
-        let Opened { snapshots, state, log, level, verification } =
+        let OpenedStorage { snapshots, state, log, level, verification } =
             storage::open(place, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
-        levels.reach(level).map_err(too_old)?;
-        let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
-        let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::over(channels.tunnels().round_trips().clone()));
-        let recognition = match begun {
-            Some(begun) => RollbackDetector::go_on(begun, &log, state.meta().applied),
+        levels.mark_reached(level).map_err(too_old)?;
+        let us =
+            ClusterIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let (clocks, pace) = (
+            PeerClocks::new(clock.clone()),
+            ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone()),
+        );
+        let rollback_detector = match start_state {
+            Some(start_state) => RollbackDetector::resume(start_state, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
         names::recall(&data.names());
-        announce_start(&data, &state, &log, us, levels.newest(), &recognition, &channels).await?;
+        announce_start(&data, &state, &log, us, levels.newest(), &rollback_detector, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
             node: identity.node.0,
@@ -249,10 +253,10 @@ impl Core {
             clocks: clocks.clone(),
             skew_max: config.raft.clock_skew_max,
             disk_space: DiskSpaceTable::default(),
-            log: LogStore::new(log.clone()).with_pace(pace.clone()).showing_committed(verification.is_none()),
-            network: Network::new(us, channels.clone(), clocks, pace.clone(), recognition.clone()),
+            log: LogStore::new(log.clone()).with_pace(pace.clone()).with_commit_index_visible(verification.is_none()),
+            network: Network::new(us, channels.clone(), clocks, pace.clone(), rollback_detector.clone()),
             pace,
-            recognition,
+            rollback_detector,
             store: Arc::clone(&state),
             snapshots: Arc::clone(&snapshots),
             levels,
@@ -261,7 +265,7 @@ impl Core {
         .context(Phrase("startup-no-replication"))?;
         consensus.follow_floor(tls.floor().clone());
         let forwarder = Forwarder::new(consensus.clone(), us, channels.clone(), entropy.clone());
-        let succession = Succession::new(consensus.clone(), us, channels.clone());
+        let succession = FastFailover::new(consensus.clone(), us, channels.clone());
         let keyring = Arc::new(Keyring::sealed(identity.cluster, entropy.clone()));
         let root_slots = if identity.keyed { unseal(config, &data, &identity, &keyring, &entropy)? } else { None };
         Ok(Self {
@@ -290,8 +294,8 @@ impl Core {
         })
     }
 
-    pub(super) fn affiliation(&self) -> Affiliation {
-        Affiliation {
+    pub(super) fn affiliation(&self) -> ClusterIdentity {
+        ClusterIdentity {
             cluster: self.identity.cluster,
             incarnation: self.identity.incarnation,
             node: self.identity.node.0,
@@ -394,9 +398,9 @@ async fn announce_start(
     data: &DataDir,
     state: &Arc<dyn StateStore>,
     log: &Log,
-    us: Affiliation,
+    us: ClusterIdentity,
     newest_level: u32,
-    recognition: &RollbackDetector,
+    rollback_detector: &RollbackDetector,
     channels: &PeerChannels,
 ) -> anyhow::Result<()> {
     let known = offline::membership_of_state(&state.meta().membership).context(Phrase("startup-members-unreadable"))?;
@@ -405,8 +409,8 @@ async fn announce_start(
     let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
     let members = Vec::from_iter(addresses);
-    let chains = &Chains::new(us.node, state);
-    let announcement = Announcement { members: &members, us, newest_level, recognition, chains, channels };
+    let chains = &DigestComparer::new(us.node, state);
+    let announcement = Announcement { members: &members, us, newest_level, rollback_detector, chains, channels };
     match announcement.start(&voters).await {
         Some(newer) => Err(superseded(data, newer)),
         None => Ok(()),

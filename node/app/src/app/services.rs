@@ -14,7 +14,7 @@ use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::proof::evidence::convert::PeerEvidenceService;
 use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
 use plantao_node_data::requests::node_actor;
-use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
 use plantao_node_services::about::About;
 use plantao_node_services::admin::{
@@ -426,8 +426,9 @@ impl App {
         Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
     }
 
-    fn gate(&self) -> Gate {
-        Gate::new(self.core.affiliation(), self.core.consensus.clone()).with_rows(Arc::clone(&self.core.state))
+    fn gate(&self) -> PeerAuthorizer {
+        PeerAuthorizer::new(self.core.affiliation(), self.core.consensus.clone())
+            .with_rows(Arc::clone(&self.core.state))
     }
 
     fn layer(&self, plane: Plane) -> PlaneLayer {

@@ -17,9 +17,9 @@ use super::storage::{Rows, reach_log};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use plantao_message::{Phrase, text};
-use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
-use plantao_node_services::api::Serving;
+use plantao_node_services::api::HealthPublisher;
 use plantao_node_services::tasks::Supervisor;
 use plantao_node_store::storage::rebuild::VerifyError;
 use plantao_node_store::storage::state::StateStore;
@@ -52,15 +52,15 @@ pub(super) async fn open(
     listeners: &mut Listeners,
     health: &HealthReporter,
 ) -> anyhow::Result<(Core, Option<Early>)> {
-    let (mut rows, mut begun) = (Rows::Meanwhile, None);
+    let (mut rows, mut start_state) = (Rows::Meanwhile, None);
     loop {
         let mut core =
-            Core::open_rows(config, Arc::clone(tls), PeerChannels::over(tunnels.clone()), platform, rows, begun)
+            Core::open_rows(config, Arc::clone(tls), PeerChannels::over(tunnels.clone()), platform, rows, start_state)
                 .await?;
         let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
         let (began, report) = (Instant::now(), listeners.report().clone());
         info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");
-        Serving::new(health.clone()).not_yet().await;
+        HealthPublisher::new(health.clone()).not_yet().await;
         let early = Early::serve(config, &core, listeners, health.clone());
         let verified = tokio::select! {
             biased;
@@ -94,7 +94,7 @@ pub(super) async fn open(
         };
         early.end(listeners).await;
         // Reuse the recorded start. Peers would mistake a second one for another server with this node's identity.
-        begun = Some(core.consensus.recognition().begun());
+        start_state = Some(core.consensus.rollback_detector().start_state());
         let_go(core).await?;
     }
 }
@@ -147,7 +147,7 @@ impl Early {
             looking.spawn(find_target(core.consensus.clone(), us, core.channels.clone(), found));
         }
 
-        let gate = Gate::new(us, core.consensus.clone());
+        let gate = PeerAuthorizer::new(us, core.consensus.clone());
         let raft =
             PeerRaftService::new(gate.clone(), core.consensus.clone(), Arc::clone(&core.snapshots), stopping.clone())
                 .with_succession(core.succession.clone());

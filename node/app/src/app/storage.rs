@@ -20,7 +20,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::log::Log;
 use plantao_node_store::storage::rebuild::{
-    self, Distrust, Found, Opened as OpenedState, Options, Start, Unverified, VerifyError,
+    self, Opened as OpenedState, OpenedUnverified, Options, RebuildReason, Start, Unverified, VerifyError,
 };
 use plantao_node_store::storage::snapshot::Snapshots;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
@@ -43,7 +43,7 @@ pub(super) enum Rows {
     /// Raft starts during verification if that takes long.
     Meanwhile,
     /// The rows failed verification, and are rebuilt.
-    Rebuild(Distrust),
+    Rebuild(RebuildReason),
 }
 
 /// The task that verifies the rows.
@@ -59,7 +59,7 @@ pub(super) struct Place {
 }
 
 /// A node's opened log, snapshots and state.
-pub(super) struct Opened {
+pub(super) struct OpenedStorage {
     pub(super) snapshots: Arc<Snapshots>,
     pub(super) state: Arc<dyn StateStore>,
     pub(super) log: Log,
@@ -70,7 +70,7 @@ pub(super) struct Opened {
 }
 
 /// Opens the log, snapshots and state, and verifies or rebuilds the rows as `rows` says.
-pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow::Result<Opened> {
+pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow::Result<OpenedStorage> {
     let Place { parts, data, identity, seal } = place;
     let options = Options { dir: data.state(), owner: owner(&identity), engine, seal: seal.clone() };
     let engines = parts.engines();
@@ -85,33 +85,33 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
             let log = parts.open_log(&data, &identity, &seal)?;
             let snapshots = Snapshots::find(&data.snapshots(), seal).context(Phrase("server-snapshots-cannot-read"))?;
             let found = match distrust {
-                Some(reason) => rebuild::rebuild(&options, &snapshots, engines, reason).map(Found::Opened),
+                Some(reason) => rebuild::rebuild(&options, &snapshots, engines, reason).map(OpenedUnverified::Opened),
                 None => rebuild::find(&options, &snapshots, engines),
             };
             anyhow::Ok((log, Arc::new(snapshots), found.context(UNUSABLE)?))
         }
     };
     let (log, snapshots, mut found) = plantao_node_base::work::blocking(opening).await.context(CUT_OFF)??;
-    if let Found::Unverified(found) = &mut found
+    if let OpenedUnverified::Unverified(found) = &mut found
         && found.store.count() > ROWS_AT_ONCE_MAX
     {
         found.defer_history();
     }
     let opened = match found {
-        Found::Opened(opened) => opened,
-        Found::Unverified(found) if can_wait && has_all(&found, &log, &snapshots) => {
+        OpenedUnverified::Opened(opened) => opened,
+        OpenedUnverified::Unverified(found) if can_wait && has_all(&found, &log, &snapshots) => {
             let (state, level) = (Arc::clone(&found.store), found.level());
             let kept = Arc::clone(&snapshots);
             let mut verification = plantao_node_base::work::blocking(move || found.verify(&kept));
             match (timeout(PATIENCE, &mut verification).await, level) {
                 (Err(_), Ok(level)) => {
-                    return Ok(Opened { snapshots, state, log, level, verification: Some(verification) });
+                    return Ok(OpenedStorage { snapshots, state, log, level, verification: Some(verification) });
                 }
                 (Err(_), Err(_)) => settle(verification.await, state, &options, &snapshots, engines).await?,
                 (Ok(verified), _) => settle(verified, state, &options, &snapshots, engines).await?,
             }
         }
-        Found::Unverified(found) => {
+        OpenedUnverified::Unverified(found) => {
             let kept = Arc::clone(&snapshots);
             plantao_node_base::work::blocking(move || rebuild::finish(*found, &kept, engines))
                 .await
@@ -137,7 +137,7 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
         .await
         .context(CUT_OFF)?
         .context(Phrase("startup-database-unreadable"))?;
-    Ok(Opened { snapshots, state: opened.store, log, level, verification: None })
+    Ok(OpenedStorage { snapshots, state: opened.store, log, level, verification: None })
 }
 
 const CUT_OFF: Phrase = Phrase("startup-opening-interrupted");
@@ -152,7 +152,7 @@ fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
     let (snapshot, purged) = (snapshot.map(|entry| entry.index), log.purged.map(|entry| entry.index));
     let has_others = offline::membership_of_state(&meta.membership)
         .is_ok_and(|known| known.is_some_and(|known| known.members.len() > 1));
-    !found.is_elsewhere()
+    !found.needs_engine_conversion()
         && has_others
         && log.last.is_some_and(|last| last.index >= applied)
         && purged <= snapshot
@@ -204,7 +204,7 @@ pub(super) fn reach_log(log: &Log, snapshots: &Snapshots, state: &dyn StateStore
             "snapshots did not verify and were set aside; an older one, or the log, counts"
         );
     }
-    match snapshots.reach_log(&log.state(), state) {
+    match snapshots.build_if_behind_log(&log.state(), state) {
         Ok(None) => {}
         Ok(Some(made)) => {
             let index = made.meta().applied.map_or(0, |id| id.index);

@@ -36,7 +36,7 @@ pub(super) fn take_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, c
 pub(super) fn take_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<Row>), codec::DecodeError> {
     let mut envelope = codec::decode_envelope(bytes)?;
     let mut carried = Vec::new();
-    for command in envelope.command.all_carried_mut() {
+    for command in envelope.command.all_inner_mut() {
         match command {
             Command::RegisterPatient { patient, key, .. } => carried.push((KeyOwner::Patient(*patient), key)),
             Command::SwitchKeys(switch) => carried.push((KeyOwner::FormerEpoch, &mut switch.former_epoch)),

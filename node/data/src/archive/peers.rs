@@ -8,8 +8,8 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::Id;
 use plantao_client_core::archive::{self, Catalog, Files, Grant, PublicKey, SignedGrant};
 use plantao_client_core::services::receive_file;
-use plantao_node_raft::consensus::Affiliation;
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::consensus::ClusterIdentity;
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::archive_service_client::ArchiveServiceClient;
@@ -27,7 +27,7 @@ const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
 pub struct ArchivePeers {
     requests: Requests,
     network: String,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
 }
 
@@ -40,7 +40,7 @@ pub struct PeerArchive {
 
 impl ArchivePeers {
     /// Creates the client of node `us` in the cluster named `network`.
-    pub fn new(requests: Requests, network: String, us: Affiliation, channels: PeerChannels) -> Self {
+    pub fn new(requests: Requests, network: String, us: ClusterIdentity, channels: PeerChannels) -> Self {
         Self { requests, network, us, channels }
     }
 
@@ -120,16 +120,16 @@ impl Files for PeerArchive {
     }
 }
 
-/// Serves `ArchiveService` to the nodes that the `Gate` admits.
+/// Serves `ArchiveService` to the nodes that the `PeerAuthorizer` admits.
 #[derive(Clone)]
 pub struct PeerArchiveService {
-    gate: Gate,
+    gate: PeerAuthorizer,
     peers: ArchivePeers,
     giver: ArchiveSender,
 }
 
 impl PeerArchiveService {
-    pub fn new(gate: Gate, peers: ArchivePeers, giver: ArchiveSender) -> Self {
+    pub fn new(gate: PeerAuthorizer, peers: ArchivePeers, giver: ArchiveSender) -> Self {
         Self { gate, peers, giver }
     }
 }

@@ -58,11 +58,11 @@ struct Inner {
     data: DataDir,
     free_bytes_min: u64,
     /// Locked while a drill is being proposed, so that the task does not mistake the new drill's row for an interrupted drill.
-    begun: Mutex<Option<Begun>>,
+    begun: Mutex<Option<RunningDrill>>,
     wanted: Notify,
 }
 
-struct Begun {
+struct RunningDrill {
     number: u32,
     scenario: Scenario,
     backup: Option<Backup>,
@@ -125,7 +125,7 @@ impl Drills {
         if let Some(Backup::HandedOver(handover)) = &backup {
             handover.announce(number);
         }
-        *begun = Some(Begun { number, scenario, backup });
+        *begun = Some(RunningDrill { number, scenario, backup });
         self.0.wanted.notify_one();
         Ok(number)
     }
@@ -192,7 +192,7 @@ impl Drills {
     }
 
     /// Runs a drill until it ends or the server runs short of disk space or memory, and then removes the sandbox.
-    async fn guarded(&self, begun: Begun) -> Result<Vec<Measure>, DrillError> {
+    async fn guarded(&self, begun: RunningDrill) -> Result<Vec<Measure>, DrillError> {
         let mut child = None;
         let measures = tokio::select! {
             measures = self.rehearse(begun, &mut child) => measures,
@@ -207,7 +207,7 @@ impl Drills {
         measures
     }
 
-    async fn rehearse(&self, begun: Begun, child: &mut Option<Child>) -> Result<Vec<Measure>, DrillError> {
+    async fn rehearse(&self, begun: RunningDrill, child: &mut Option<Child>) -> Result<Vec<Measure>, DrillError> {
         let (requests, scenario, directory) = (self.requests().clone(), begun.scenario, self.0.data.drill());
         let started_at = requests.consensus().time();
         let (images, stage) = (self.0.images.clone(), directory.join("stage"));

@@ -4,7 +4,7 @@
 use crate::images::peer_wire::{self, HAVE_MAX, Malformed, Refusal};
 use crate::images::{Bandwidth, LocalChunks};
 use plantao_node_base::clock::SharedClock;
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::ChunkService;
@@ -18,7 +18,7 @@ const UNDER_WAY_MAX: usize = 64;
 /// Serves this node's chunks to its peers.
 #[derive(Clone)]
 pub struct PeerChunkService {
-    gate: Gate,
+    gate: PeerAuthorizer,
     chunks: LocalChunks,
     clock: SharedClock,
     bandwidth: Bandwidth,
@@ -26,7 +26,7 @@ pub struct PeerChunkService {
 }
 
 impl PeerChunkService {
-    pub fn new(gate: Gate, chunks: LocalChunks, clock: SharedClock, bandwidth: Bandwidth) -> Self {
+    pub fn new(gate: PeerAuthorizer, chunks: LocalChunks, clock: SharedClock, bandwidth: Bandwidth) -> Self {
         Self { gate, chunks, clock, bandwidth, under_way: Arc::new(Semaphore::new(UNDER_WAY_MAX)) }
     }
 }

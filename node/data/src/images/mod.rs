@@ -45,7 +45,7 @@ pub use registration::Registration;
 pub use single_call_upload::Announced;
 pub use upload::{Begin, CALL_TIME_MAX, Finished, Taking, UploadView};
 pub use verify::{CopyReport, Verified};
-pub use waiting::{FileChunk, Kept, deliver_files};
+pub use waiting::{FileChunk, IntakeProgress, deliver_files};
 
 use crate::metrics;
 use crate::requests::Requests;

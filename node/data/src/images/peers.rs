@@ -12,7 +12,7 @@ use bytes::Bytes;
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
 use plantao_domain::{ChunkId, NodeId, UploadId};
 use plantao_message::text;
-use plantao_node_raft::consensus::{Affiliation, Consensus};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::chunks::challenge::{CHALLENGE_CHUNKS_MAX, Possession};
 use plantao_node_store::crypto::chunk_id;
@@ -71,7 +71,7 @@ type Permits = Arc<Mutex<BTreeMap<(NodeId, bool), Arc<Semaphore>>>>;
 /// A client for the chunks of other nodes. Cheap to clone.
 #[derive(Clone)]
 pub struct ChunkPeers {
-    us: Affiliation,
+    us: ClusterIdentity,
     consensus: Consensus,
     channels: PeerChannels,
     /// One semaphore for puts and one for gets per node, so at most two for each member.
@@ -81,7 +81,7 @@ pub struct ChunkPeers {
 
 impl ChunkPeers {
     /// Creates a client that calls as `us`. `bandwidth` says which links are capped, and so may have little data in flight.
-    pub fn new(us: Affiliation, consensus: Consensus, channels: PeerChannels, bandwidth: Bandwidth) -> Self {
+    pub fn new(us: ClusterIdentity, consensus: Consensus, channels: PeerChannels, bandwidth: Bandwidth) -> Self {
         Self { us, consensus, channels, permits: Arc::default(), bandwidth }
     }
 

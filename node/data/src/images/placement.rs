@@ -2,7 +2,7 @@
 //! among them.
 
 use plantao_domain::images::{Holder, Holders, PLACEMENT_NODES_MAX, SITES_MIN};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, layout};
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +104,7 @@ fn variety<'a>(holders: &BTreeMap<NodeId, Holder>, nodes: impl Iterator<Item = &
 /// stores of members that were removed, and lack those of members that joined.
 pub(super) fn is_refused(outcome: &Outcome) -> bool {
     use Rejection::{NoSecondSite, Unknown};
-    matches!(outcome, Outcome::Rejected(NoSecondSite | Unknown { what: What::Node | What::Store }))
+    matches!(outcome, Outcome::Rejected(NoSecondSite | Unknown { what: ObjectKind::Node | ObjectKind::Store }))
 }
 
 fn places(image: ImageId, candidates: &[Candidate]) -> Vec<NodeId> {

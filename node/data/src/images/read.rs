@@ -77,14 +77,14 @@ enum Source {
 }
 
 /// An image that the caller may read. The read is not in the audit trail yet.
-pub(super) struct Opened {
+pub(super) struct AuthorizedImage {
     pub(super) row: ImageRow,
     pub(super) key: Arc<DataKey>,
 }
 
 impl Images {
     /// Checks permissions and consent, and returns the image's row and key.
-    pub(super) async fn readable(&self, actor: &Actor, id: ImageId) -> Result<Opened, Error> {
+    pub(super) async fn readable(&self, actor: &Actor, id: ImageId) -> Result<AuthorizedImage, Error> {
         if self.requests().keyring().is_sealed() {
             return Err(requests::Error::Sealed.into());
         }
@@ -93,11 +93,11 @@ impl Images {
             return Err(Error::Blocked(rejection));
         }
         let key = self.requests().key_of_owner(row.owner()).await?;
-        Ok(Opened { row, key })
+        Ok(AuthorizedImage { row, key })
     }
 
-    pub(super) fn describe(&self, id: ImageId, opened: &Opened) -> Result<ImageContent, Error> {
-        let Opened { row, key } = opened;
+    pub(super) fn describe(&self, id: ImageId, opened: &AuthorizedImage) -> Result<ImageContent, Error> {
+        let AuthorizedImage { row, key } = opened;
         let mut content = self.requests().open_image(key, row.owner(), id, &row.content)?;
         content.sha256 = self.requests().open_image_found(key, id, row)?.sha256;
         Ok(content)
@@ -142,14 +142,14 @@ impl Images {
     ) -> Result<Reader, Error> {
         let row = self.requests().file_of_copy(actor, number, id).await?;
         let key = self.requests().key_of_owner(row.owner()).await?;
-        self.begin_read(actor, id, Opened { row, key }, Variant::Original, range).await
+        self.begin_read(actor, id, AuthorizedImage { row, key }, Variant::Original, range).await
     }
 
     async fn begin_read(
         &self,
         actor: &Actor,
         id: ImageId,
-        opened: Opened,
+        opened: AuthorizedImage,
         variant: Variant,
         (offset, length): (u64, u64),
     ) -> Result<Reader, Error> {
@@ -189,7 +189,11 @@ impl Images {
     }
 
     /// Locates a variant in the chunk stores, and returns its size too.
-    fn in_stores(&self, Opened { row, key }: &Opened, variant: Variant) -> Result<(Source, u64), Error> {
+    fn in_stores(
+        &self,
+        AuthorizedImage { row, key }: &AuthorizedImage,
+        variant: Variant,
+    ) -> Result<(Source, u64), Error> {
         let (chunks, bytes) = match variant {
             Variant::Original => (self.manifest(row)?, row.bytes),
             Variant::Thumbnail => {

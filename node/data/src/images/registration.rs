@@ -132,7 +132,7 @@ impl Registration {
 
     /// Whether the directory may be opened without checking the rows. Blocks.
     fn is_present(&self) -> bool {
-        !self.is_configured || ChunkDirectory::is_meant(&self.options.path)
+        !self.is_configured || ChunkDirectory::is_chunk_directory(&self.options.path)
     }
 
     /// Opens the directory, or reads it again if it was missing. Blocks.
@@ -146,7 +146,7 @@ impl Registration {
             }
         };
         let (directory, before) = (store.directory(), store.directory().incarnation());
-        if (self.chunks.missing().is_some() || !directory.is_there()) && directory.renew()? != before {
+        if (self.chunks.missing().is_some() || !directory.is_intact()) && directory.renew()? != before {
             warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
         }
         self.chunks.set_missing(None);

@@ -26,7 +26,7 @@ const RESUME_TIME_MAX: Duration = Duration::from_secs(15);
 
 /// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Look {
+pub(super) enum RemoteSearch {
     /// Search only when the session begins.
     Once,
     /// Search again now, because the client asks where to resume, or says that it has sent everything.
@@ -82,12 +82,16 @@ impl Images {
     }
 
     /// Recovers the chunks of an earlier attempt, and returns the session's intake. Cancel safe: a separate task does the work.
-    pub(super) async fn resumed(&self, session: &Arc<Session>, look: Look) -> Result<OwnedMutexGuard<Intake>, Error> {
+    pub(super) async fn resumed(
+        &self,
+        session: &Arc<Session>,
+        look: RemoteSearch,
+    ) -> Result<OwnedMutexGuard<Intake>, Error> {
         let (images, session) = (self.clone(), Arc::clone(session));
         let resuming = work::spawn(async move {
             let waiting = timeout(TURN_TIME_MAX, Arc::clone(&session.intake).lock_owned());
             let mut intake = waiting.await.map_err(|_| Error::Busy)?;
-            if !intake.is_resumed || (look == Look::Again && intake.whole.is_none()) {
+            if !intake.is_resumed || (look == RemoteSearch::Again && intake.whole.is_none()) {
                 images.resume(&session, &mut intake).await;
             }
             Ok(intake)

@@ -15,11 +15,11 @@ use super::error::Error;
 use super::local::KeepError;
 use super::peers::PeerError;
 use bytes::Bytes;
-use plantao_domain::images::{ChunkEntry, FRAME_BYTES, KIND_OF_TERM, Shelf, chunk_count, stored_bytes};
+use plantao_domain::images::{ChunkEntry, FRAME_BYTES, FileCategory, KIND_OF_TERM, chunk_count, stored_bytes};
 use plantao_domain::rows::UploadRow;
 use plantao_domain::{ClusterId, NodeId, UploadId};
 use plantao_node_base::work;
-use plantao_node_store::chunks::ingest::{Cutter, Declared, IngestError, Whole};
+use plantao_node_store::chunks::ingest::{Chunker, DeclaredImage, IngestError, ReceivedImage};
 use plantao_node_store::chunks::lanes::Lane;
 use plantao_node_store::chunks::{ContentType, PutError};
 use plantao_node_store::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
@@ -45,9 +45,9 @@ const KINDS_OF_PAPERS: [&str; 3] = [KIND_OF_TERM, "report", "contract"];
 /// The part of the image that has arrived.
 pub(super) struct Intake {
     /// `None` once the whole file has arrived, or after a refusal.
-    cutter: Option<Cutter>,
+    cutter: Option<Chunker>,
     /// Set once the whole file has arrived and passed the checks that do not need the client's finish call.
-    pub(super) whole: Option<Whole>,
+    pub(super) whole: Option<ReceivedImage>,
     /// The first chunk that has not arrived.
     pub(super) next: u32,
     /// Whether the session has searched for the chunks of an earlier attempt.
@@ -97,9 +97,12 @@ impl Session {
         sites: BTreeMap<NodeId, Site>,
         is_fresh: bool,
     ) -> Result<Self, Error> {
-        let declared =
-            Declared { bytes: row.bytes, content_type: super::content_type(row.media_type), sha256: declared_sha256 };
-        let cutter = Cutter::new(declared).map_err(|error| refused(error, 0))?;
+        let declared = DeclaredImage {
+            bytes: row.bytes,
+            content_type: super::content_type(row.media_type),
+            sha256: declared_sha256,
+        };
+        let cutter = Chunker::new(declared).map_err(|error| refused(error, 0))?;
         let now = Instant::now();
         Ok(Self {
             upload,
@@ -329,10 +332,10 @@ impl Session {
 
 /// Whether a patient's document starts like a photograph, although its kind is not one that staff photograph from paper. Scanners
 /// write TIFF and BMP, so those formats are allowed for every kind.
-pub(super) fn is_photograph_in_disguise(shelf: Shelf, kind: &str, first_chunk: &[u8]) -> bool {
+pub(super) fn is_photograph_in_disguise(shelf: FileCategory, kind: &str, first_chunk: &[u8]) -> bool {
     let is_picture =
         ContentType::sniff(first_chunk).is_some_and(|found| !matches!(found, ContentType::Tiff | ContentType::Bmp));
-    shelf == Shelf::Documents && !KINDS_OF_PAPERS.contains(&kind) && is_picture
+    shelf == FileCategory::Documents && !KINDS_OF_PAPERS.contains(&kind) && is_picture
 }
 
 /// Converts an ingest error into the error for the sender of chunk `sequence`.
@@ -350,7 +353,7 @@ pub(super) fn refused(error: IngestError, sequence: u32) -> Error {
 }
 
 /// The result of sending one chunk to a node.
-enum Sent {
+enum SendResult {
     Kept(u32, super::ChunkReceipt),
     Failed(u32, Option<LocalFault>),
 }
@@ -367,7 +370,7 @@ async fn mark_while_silent(session: &Session, images: &Images, node: NodeId) {
 async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
     let is_local = node == images.node();
     let mut ticks = session.ticks.subscribe();
-    let mut under_way: JoinSet<Sent> = JoinSet::new();
+    let mut under_way: JoinSet<SendResult> = JoinSet::new();
     let (mut pause, mut not_before) = (PAUSE_MIN, Instant::now());
     loop {
         let is_placed = session.with_copies(|copies| copies.nodes().contains(&node));
@@ -386,14 +389,14 @@ async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
         tokio::select! {
             () = session.stop.cancelled() => return,
             Some(sent) = under_way.join_next(), if !under_way.is_empty() => match sent {
-                Ok(Sent::Kept(place, receipt)) => {
+                Ok(SendResult::Kept(place, receipt)) => {
                     if is_local {
                         session.set_fault(None);
                     }
                     pause = PAUSE_MIN;
                     session.change(|copies| copies.record_receipt(node, place, receipt));
                 }
-                Ok(Sent::Failed(place, fault)) => {
+                Ok(SendResult::Failed(place, fault)) => {
                     if is_local {
                         session.set_fault(fault);
                     }
@@ -439,7 +442,7 @@ async fn verify(session: &Arc<Session>, images: &Images, node: NodeId, is_local:
     }
 }
 
-async fn send(session: &Arc<Session>, images: &Images, node: NodeId, is_local: bool, job: Job) -> Sent {
+async fn send(session: &Arc<Session>, images: &Images, node: NodeId, is_local: bool, job: Job) -> SendResult {
     let Job { place, id, bytes } = job;
     let bytes = match bytes {
         Some(bytes) => bytes,
@@ -448,29 +451,29 @@ async fn send(session: &Arc<Session>, images: &Images, node: NodeId, is_local: b
             let others: Vec<NodeId> = holders.into_iter().filter(|holder| *holder != node).collect();
             match images.fetch(id, &others).await {
                 Ok(bytes) => bytes,
-                Err(_) => return Sent::Failed(place, None),
+                Err(_) => return SendResult::Failed(place, None),
             }
         }
     };
     let of = (place != THUMBNAIL).then_some((session.upload, place));
     if is_local {
         return match images.chunks().put(id, bytes, of).await {
-            Ok(receipt) => Sent::Kept(place, receipt),
-            Err(KeepError::Put(PutError::Full { .. })) => Sent::Failed(place, Some(LocalFault::Full)),
-            Err(KeepError::NoStore | KeepError::Put(_)) => Sent::Failed(place, Some(LocalFault::NoStore)),
-            Err(KeepError::State(_)) => Sent::Failed(place, None),
+            Ok(receipt) => SendResult::Kept(place, receipt),
+            Err(KeepError::Put(PutError::Full { .. })) => SendResult::Failed(place, Some(LocalFault::Full)),
+            Err(KeepError::NoStore | KeepError::Put(_)) => SendResult::Failed(place, Some(LocalFault::NoStore)),
+            Err(KeepError::State(_)) => SendResult::Failed(place, None),
         };
     }
     // After the commit no client waits for the chunk, so the transfer obeys the link's cap.
     let lane = if session.is_committed() { Lane::Fresh } else { Lane::Awaited };
     let _pass = images.peers().bandwidth().pass(node, bytes.len() as u64, lane, images.requests().clock().now()).await;
     match images.peers().put(node, id, bytes, of).await {
-        Ok(receipt) => Sent::Kept(place, receipt),
+        Ok(receipt) => SendResult::Kept(place, receipt),
         Err(error) => {
             if let PeerError::Refused { .. } | PeerError::Malformed { .. } = &error {
                 tracing::debug!(node = node.0, %error, "a chunk was not taken");
             }
-            Sent::Failed(place, None)
+            SendResult::Failed(place, None)
         }
     }
 }

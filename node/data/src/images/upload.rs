@@ -9,7 +9,7 @@
 
 use super::copies::Copies;
 use super::error::Error;
-use super::resume::Look;
+use super::resume::RemoteSearch;
 use super::session::{Intake, LocalFault, Session};
 use super::sites::replicate_remaining;
 use super::thumbnails::settle_thumbnail;
@@ -21,7 +21,7 @@ use bytes::Bytes;
 use plantao_domain::audit::Action;
 use plantao_domain::command::Envelope;
 use plantao_domain::images::{ManifestPart, NewImage, PART_CHUNKS_MAX, SITES_MIN, chunk_count};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, ImageRow, UploadRow, UploadState};
 use plantao_domain::{Actor, ClusterTime, Command, ImageId, NodeId, Outcome, Rejection, UploadId};
 use plantao_node_base::work;
@@ -288,7 +288,7 @@ impl Images {
         let mut written = decided(requests.write_request(intent).await.map_err(Error::from))?;
         let mut moved_to = None;
         for _ in 0..PLACEMENT_RETRIES_MAX {
-            let Command::OpenUpload { image, placement, .. } = command.carried_mut() else { break };
+            let Command::OpenUpload { image, placement, .. } = command.inner_mut() else { break };
             if !placement::is_refused(&written.outcome) {
                 break;
             }
@@ -317,7 +317,7 @@ impl Images {
         }
         let session = self.session(upload, row, changed).await?;
         // The search for an earlier attempt's chunks may take long. After a timeout, the client can query the status.
-        let resumed = timeout(BEGIN_TIME_MAX, self.resumed(&session, Look::Once)).await;
+        let resumed = timeout(BEGIN_TIME_MAX, self.resumed(&session, RemoteSearch::Once)).await;
         let next = resumed.ok().transpose()?.map_or(0, |intake| intake.next);
         Ok(Some(view(&session, next)))
     }
@@ -332,7 +332,7 @@ impl Images {
             return Ok(ended_view(upload, &row));
         }
         let session = self.session(upload, row, false).await?;
-        let next = self.resumed(&session, Look::Again).await?.next;
+        let next = self.resumed(&session, RemoteSearch::Again).await?.next;
         Ok(view(&session, next))
     }
 
@@ -350,7 +350,7 @@ impl Images {
         let session = self.session(upload, row, false).await?;
         session.turn.send_modify(|turn| *turn += 1);
         let turn = session.turn.subscribe();
-        let intake = self.resumed(&session, Look::Once).await?;
+        let intake = self.resumed(&session, RemoteSearch::Once).await?;
         Ok(Taking { turn, ..self.taking(session, intake, permit) })
     }
 
@@ -390,7 +390,7 @@ impl Images {
             UploadState::Open => {}
         }
         let session = self.session(upload, row, false).await?;
-        let mut intake = self.resumed(&session, Look::Again).await?;
+        let mut intake = self.resumed(&session, RemoteSearch::Again).await?;
         self.derive_thumbnail(&session, &mut intake);
         let Some(whole) = intake.whole else {
             return Err(Error::Incomplete { next: intake.next, chunks: session.chunk_count() });
@@ -469,7 +469,7 @@ impl Images {
             return Ok(row);
         }
         self.requests().up_to_date().await?;
-        rows::upload(&**self.requests().state(), upload)?.ok_or(requests::Error::NotFound(What::Upload).into())
+        rows::upload(&**self.requests().state(), upload)?.ok_or(requests::Error::NotFound(ObjectKind::Upload).into())
     }
 
     /// Proposes as this node, in its own name.
@@ -479,7 +479,7 @@ impl Images {
 
     async fn committed(&self, id: ImageId, written: Written, sha256: Option<[u8; 32]>) -> Result<Finished, Error> {
         let requests = self.requests();
-        let row = rows::image(&**requests.state(), id)?.ok_or(requests::Error::NotFound(What::Image))?;
+        let row = rows::image(&**requests.state(), id)?.ok_or(requests::Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() {
             return Ok(Finished::Rejected(Rejection::FileWithdrawn));
         }

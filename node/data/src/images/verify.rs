@@ -2,7 +2,7 @@
 //! must then prove each chunk with a fresh nonce (`chunks::challenge`).
 
 use super::error::Error;
-use super::read::Opened;
+use super::read::AuthorizedImage;
 use super::{Images, peers};
 use crate::requests::ImageContent;
 use bytes::Bytes;
@@ -95,7 +95,7 @@ impl Images {
 
     async fn read_and_challenge(
         &self,
-        opened: &Opened,
+        opened: &AuthorizedImage,
         content: &ImageContent,
         copies: &mut [CopyReport],
     ) -> Result<bool, Error> {
@@ -157,7 +157,7 @@ impl Images {
         futures_util::future::join_all(asked).await
     }
 
-    async fn plaintext(&self, opened: &Opened, frame: Bytes) -> Option<Bytes> {
+    async fn plaintext(&self, opened: &AuthorizedImage, frame: Bytes) -> Option<Bytes> {
         let (cluster, owner, key) = (self.requests().keyring().cluster(), opened.row.owner(), Arc::clone(&opened.key));
         let opening = move || plantao_node_store::crypto::open_chunk(cluster, owner, &key, frame.into()).ok();
         plantao_node_base::work::blocking(opening).await.ok()?

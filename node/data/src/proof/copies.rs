@@ -73,14 +73,14 @@ pub struct CopiesPage {
 }
 
 /// An image whose copies are to be listed.
-struct Wanted {
+struct ImageToList {
     id: ImageId,
     bytes: u64,
     placement: Vec<NodeId>,
     chunks: BTreeSet<ChunkId>,
 }
 
-fn wanted(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<Wanted, ViewFault> {
+fn wanted(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<ImageToList, ViewFault> {
     let placement = rows::upload(view, row.upload)?.map(|upload| upload.placement).unwrap_or_default();
     let mut chunks = BTreeSet::new();
     let mut after = None;
@@ -89,14 +89,14 @@ fn wanted(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<Wanted, ViewFa
         chunks.extend(page.iter().flat_map(|(_, part)| part.chunks.iter().map(|entry| entry.chunk)));
         match page.last() {
             Some((last, _)) if page.len() == rows::PAGE_ROWS_MAX => after = Some(*last),
-            _ => return Ok(Wanted { id, bytes: row.bytes, placement, chunks }),
+            _ => return Ok(ImageToList { id, bytes: row.bytes, placement, chunks }),
         }
     }
 }
 
-type Found = (Vec<Wanted>, Option<ImageCursor>);
+type ImagePage = (Vec<ImageToList>, Option<ImageCursor>);
 
-fn find(view: &dyn View, of: CopiesOf) -> Result<Found, ViewFault> {
+fn find(view: &dyn View, of: CopiesOf) -> Result<ImagePage, ViewFault> {
     let (page, limit) = match of {
         CopiesOf::State => return Ok((Vec::new(), None)),
         CopiesOf::Image(id) => (rows::image(view, id)?.map(|row| (id, row)).into_iter().collect(), usize::MAX),
@@ -180,7 +180,7 @@ pub(super) async fn read(prover: &Prover, of: CopiesOf) -> Result<CopiesPage, Pr
     Ok(CopiesPage { applied_index, objects, next })
 }
 
-fn of_image(facts: &Facts, states: &States, told: &BTreeMap<NodeId, HeldChunks>, image: &Wanted) -> ObjectCopies {
+fn of_image(facts: &Facts, states: &States, told: &BTreeMap<NodeId, HeldChunks>, image: &ImageToList) -> ObjectCopies {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let copies = image.placement.iter().filter_map(|node| {
         let (told, known) = (told.get(node)?, facts.nodes.get(node)?);

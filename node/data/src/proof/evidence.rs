@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use plantao_domain::{DiskId, NodeId};
-use plantao_node_raft::consensus::{Affiliation, Consensus};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::chunks::disk_identity;
 use plantao_node_store::storage::state::StateStore;
@@ -78,7 +78,7 @@ impl OwnEvidence {
 #[derive(Clone)]
 pub struct EvidencePeers {
     own: OwnEvidence,
-    us: Affiliation,
+    us: ClusterIdentity,
     consensus: Consensus,
     channels: PeerChannels,
 }
@@ -113,7 +113,7 @@ impl DigestsByIndex {
 
 impl EvidencePeers {
     /// Creates a client that calls as `us`.
-    pub fn new(own: OwnEvidence, us: Affiliation, consensus: Consensus, channels: PeerChannels) -> Self {
+    pub fn new(own: OwnEvidence, us: ClusterIdentity, consensus: Consensus, channels: PeerChannels) -> Self {
         Self { own, us, consensus, channels }
     }
 

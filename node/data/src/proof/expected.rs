@@ -30,12 +30,12 @@ pub(super) struct Amount {
 
 /// The kind of a file, and the nodes that should hold it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Placed {
+pub(super) struct FilePlacement {
     pub(super) is_backup: bool,
     pub(super) nodes: Vec<NodeId>,
 }
 
-impl Placed {
+impl FilePlacement {
     fn of(upload: &rows::UploadRow) -> Self {
         Self { is_backup: upload.is_backup(), nodes: upload.placement.clone() }
     }
@@ -46,7 +46,7 @@ impl Placed {
 pub(super) struct Expected {
     pub(super) nodes: BTreeMap<NodeId, ExpectedOf>,
     /// Totals of the files, grouped by placement.
-    pub(super) placements: BTreeMap<Placed, Amount>,
+    pub(super) placements: BTreeMap<FilePlacement, Amount>,
 }
 
 impl Expected {
@@ -82,7 +82,7 @@ impl Expected {
         loop {
             let page = rows::uploads(view, after, ROWS_MAX)?;
             for (_, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
-                let amount = expected.placements.entry(Placed::of(upload)).or_default();
+                let amount = expected.placements.entry(FilePlacement::of(upload)).or_default();
                 amount.images += 1;
                 amount.bytes += upload.bytes;
             }
@@ -109,7 +109,7 @@ pub(super) struct Gap {
     /// Whether the node's current directory once gave a receipt for the chunk.
     pub(super) lost: bool,
     /// The images that are placed on the node and name the chunk, with their placements.
-    pub(super) images: Vec<(ImageId, Placed, u64)>,
+    pub(super) images: Vec<(ImageId, FilePlacement, u64)>,
 }
 
 /// Looks up what a missing chunk belongs to.
@@ -128,7 +128,7 @@ pub(super) fn gap(view: &dyn View, node: NodeId, id: ChunkId) -> Result<Gap, Vie
             if let (Some(receipt), Some(store), Some(part)) = (rows::receipt(view, *of, node)?, &store, part) {
                 gap.lost |= receipt.incarnation == store.incarnation && receipt.gc_epoch >= part.epoch;
             }
-            gap.images.push((upload.image, Placed::of(&upload), upload.bytes));
+            gap.images.push((upload.image, FilePlacement::of(&upload), upload.bytes));
         }
         match page.last() {
             Some((last, _)) if page.len() == ROWS_MAX => after = Some(*last),

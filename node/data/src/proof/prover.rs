@@ -4,7 +4,7 @@ use super::challenge::{ChallengeResult, challenge};
 use super::copies::{CopiesOf, CopiesPage};
 use super::copy_source::CopySource;
 use super::evidence::{EvidencePeers, StateEvidence, States};
-use super::expected::{self, Expected, Placed};
+use super::expected::{self, Expected, FilePlacement};
 use super::report::{Answer, FindingKind, Findings, HolderReport, ObjectsReport, Report};
 use super::safety::Place;
 use crate::images::PeerError;
@@ -354,7 +354,7 @@ impl ImageProver {
 
 /// An image of which some node lacks chunks.
 struct IncompleteImage {
-    placement: Placed,
+    placement: FilePlacement,
     bytes: u64,
     without: BTreeSet<NodeId>,
 }

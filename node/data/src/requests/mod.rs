@@ -27,7 +27,7 @@ pub use pipeline::batch::BatchDraft;
 pub use pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 pub use pipeline::draft::Draft;
 pub use pipeline::error::Error;
-pub use pipeline::late::Late;
+pub use pipeline::late::DeadlineTimes;
 pub use pipeline::plaintext::Plaintext;
 pub use pipeline::read::{Consistency, OpenPatient, OpenRecord, Reading};
 pub use pipeline::submit::{node_actor, node_envelope, propose_as_node, submit_reads};
@@ -73,11 +73,11 @@ pub struct Parts {
 }
 
 /// The actor of a read, and the log position that its answer reflects.
-pub type Asked = (Actor, Reading);
+pub type ReadContext = (Actor, Reading);
 
 /// A handle to the request layer. Cheap to clone. It sees the node's rows, or a forecast: see [`Requests::seeing`].
 #[derive(Clone)]
-pub struct Requests(Arc<Inner>, Option<outbox::Sight>);
+pub struct Requests(Arc<Inner>, Option<outbox::ForecastView>);
 
 struct Inner {
     parts: Parts,
@@ -133,7 +133,7 @@ impl Requests {
     ///
     /// # Errors
     /// As [`Requests::settle`] and [`Requests::caller`].
-    pub async fn begin(&self, caller: &Caller, consistency: Consistency) -> Result<Asked, Error> {
+    pub async fn begin(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext, Error> {
         let reading = self.settle(consistency).await?;
         Ok((self.caller(caller).await?, reading))
     }

@@ -12,19 +12,19 @@ use super::handle::Consensus;
 const GREETED_WITHIN: Duration = Duration::from_millis(1_400);
 
 #[derive(Clone, Copy, Default)]
-struct Signs {
+struct QuorumEvidence {
     /// When a leader last reported that a majority acknowledges it, and its commit index at that time.
     heartbeat: Option<(Instant, u64)>,
     /// The leader that last responded to a Hello of this node, and when. A ReadIndex request would have reached that leader too.
-    greeted: Option<(u64, Instant)>,
+    leader_hello: Option<(u64, Instant)>,
 }
 
 #[derive(Default)]
-pub(super) struct Assurance(Mutex<Signs>);
+pub(super) struct QuorumTracker(Mutex<QuorumEvidence>);
 
-impl Assurance {
+impl QuorumTracker {
     /// Returns the request's commit index, if the leader has a majority and the committed entry is from the leader's own term.
-    pub(super) fn vouched_index(request: &wire::AppendRequest) -> Option<u64> {
+    pub(super) fn confirmed_commit_index(request: &wire::AppendRequest) -> Option<u64> {
         let (committed, vote) = request.committed.zip(request.vote)?;
         (request.has_majority && committed.term == vote.term).then_some(committed.index)
     }
@@ -33,25 +33,26 @@ impl Assurance {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).heartbeat = Some((Instant::now(), committed));
     }
 
-    pub(super) fn note_greeted(&self, peer: u64, answer: &wire::HelloResponse) {
+    pub(super) fn note_hello_response(&self, peer: u64, answer: &wire::HelloResponse) {
         if answer.leader_id == peer {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).greeted = Some((peer, Instant::now()));
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).leader_hello = Some((peer, Instant::now()));
         }
     }
 }
 
 impl Consensus {
     /// Whether a majority has just acknowledged the leader, and this node has applied every committed entry.
-    pub fn is_assured(&self) -> bool {
-        if self.0.recognition.takes_part().is_err() {
+    pub fn is_current_with_quorum(&self) -> bool {
+        if self.0.rollback_detector.check_not_suspended().is_err() {
             return false;
         }
         if self.leads() {
             return self.0.pace.has_majority() && self.progress().index >= self.status().committed_index;
         }
-        let Signs { heartbeat, greeted } = *self.0.assurance.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let QuorumEvidence { heartbeat, leader_hello } =
+            *self.0.quorum_tracker.0.lock().unwrap_or_else(PoisonError::into_inner);
         let heard_within = self.timers().heartbeat() * 8 / 5;
         heartbeat.is_some_and(|(at, committed)| at.elapsed() <= heard_within && self.progress().index >= committed)
-            && greeted.is_some_and(|(leader, at)| at.elapsed() <= GREETED_WITHIN && self.leader() == Some(leader))
+            && leader_hello.is_some_and(|(leader, at)| at.elapsed() <= GREETED_WITHIN && self.leader() == Some(leader))
     }
 }

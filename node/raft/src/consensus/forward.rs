@@ -25,14 +25,14 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 
-use super::convert::{self, Affiliation};
-use super::handle::{Consensus, NotApplied, ProposeError, check};
-use super::proposal_batch::{Answers, Lost, ProposalBatcher};
+use super::convert::{self, ClusterIdentity};
+use super::handle::{Consensus, NotApplied, ProposeError, decode_proposal};
+use super::proposal_batch::{Answers, NoResponse, ProposalBatcher};
 use super::read_index::{ReadError, ReadRounds};
 use super::state_machine::Progress;
 use super::types::Applied;
-use crate::consensus::links::open_call::{Method, OpenCalls};
-use crate::consensus::links::programs::ask_programs;
+use crate::consensus::links::open_call::{CallPool, StreamingMethod};
+use crate::consensus::links::programs::fetch_versions;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
 
@@ -42,9 +42,9 @@ pub const HOPS_MAX: u32 = 1;
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(250);
 /// How long a failed direct link is skipped while another route works.
-const CUT_FOR: Duration = Duration::from_secs(5);
+const CUT_LINK_TTL: Duration = Duration::from_secs(5);
 /// Timeout of one shared ReadIndex round. Each reader also has its own deadline.
-const READ_ROUND: Duration = Duration::from_secs(5);
+const READ_ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a forwarded proposal has no outcome.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -77,7 +77,7 @@ pub enum LinearizeError {
 /// Routes this node's requests, and those that other nodes send through it, to the leader. Cheap to clone.
 #[derive(Clone)]
 pub struct Forwarder {
-    way: LeaderRouter,
+    router: LeaderRouter,
     rounds: Arc<ReadRounds>,
     entropy: SharedEntropy,
 }
@@ -85,25 +85,25 @@ pub struct Forwarder {
 /// Tries each route to the leader once.
 #[derive(Clone)]
 struct LeaderRouter {
-    line: PeerCaller,
+    caller: PeerCaller,
     /// One batcher for each called node.
     batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
     /// The leader that this node cannot reach directly, and until when requests go through other voters instead.
-    cut: Arc<Mutex<Option<(u64, Instant)>>>,
+    cut_link: Arc<Mutex<Option<(u64, Instant)>>>,
 }
 
 /// The open calls that carry this node's own requests to one peer.
 #[derive(Default)]
 struct Calls {
-    proposals: OpenCalls<Proposals>,
-    reads: OpenCalls<ReadIndexes>,
+    proposals: CallPool<Proposals>,
+    reads: CallPool<ReadIndexes>,
 }
 
 /// Makes one call to one peer, without retries.
 #[derive(Clone)]
 struct PeerCaller {
     consensus: Consensus,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
 }
 
@@ -113,12 +113,12 @@ type Client = ForwardServiceClient<Channel>;
 #[derive(Clone)]
 struct Proposals(Client);
 
-impl Method for Proposals {
+impl StreamingMethod for Proposals {
     type Request = wire::ProposeManyRequest;
     type Answer = wire::ProposeManyResponse;
     type Memory = ();
 
-    async fn in_turn(
+    async fn open_stream(
         mut self,
         requests: ReceiverStream<wire::ProposeManyRequest>,
     ) -> Result<Response<Streaming<wire::ProposeManyResponse>>, Status> {
@@ -130,12 +130,12 @@ impl Method for Proposals {
 #[derive(Clone)]
 struct ReadIndexes(Client);
 
-impl Method for ReadIndexes {
+impl StreamingMethod for ReadIndexes {
     type Request = wire::ReadIndexRequest;
     type Answer = wire::ReadIndexResponse;
     type Memory = ();
 
-    async fn in_turn(
+    async fn open_stream(
         mut self,
         requests: ReceiverStream<wire::ReadIndexRequest>,
     ) -> Result<Response<Streaming<wire::ReadIndexResponse>>, Status> {
@@ -144,53 +144,53 @@ impl Method for ReadIndexes {
 }
 
 #[derive(Clone)]
-enum Question {
+enum LeaderRequest {
     Propose(Bytes),
     Read,
 }
 
-enum Answer {
+enum LeaderResponse {
     Applied(Applied),
     Index(u64),
 }
 
 /// Why one route gave no answer.
-enum Failure {
+enum RouteError {
     /// The called node responded with an error, and another route would do no better.
     Proposal(ProposeError),
     Read(ReadError),
-    /// The called node was unreachable or did not respond. `maybe` is true if it may have received the request.
+    /// The called node was unreachable or did not respond. `may_have_arrived` is true if it may have received the request.
     Lost {
-        maybe: bool,
+        may_have_arrived: bool,
     },
 }
 
 impl Forwarder {
     /// `us` identifies this node, and `entropy` adds jitter to retries.
-    pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels, entropy: SharedEntropy) -> Self {
-        let line = PeerCaller { consensus, us, channels };
-        let way = LeaderRouter { line, batchers: Arc::default(), cut: Arc::default() };
+    pub fn new(consensus: Consensus, us: ClusterIdentity, channels: PeerChannels, entropy: SharedEntropy) -> Self {
+        let caller = PeerCaller { consensus, us, channels };
+        let router = LeaderRouter { caller, batchers: Arc::default(), cut_link: Arc::default() };
         let rounds = ReadRounds::start({
-            let way = way.clone();
+            let router = router.clone();
             move || {
-                let way = way.clone();
-                Box::pin(async move { way.read(Instant::now() + READ_ROUND).await })
+                let router = router.clone();
+                Box::pin(async move { router.read(Instant::now() + READ_ROUND_TIMEOUT).await })
             }
         });
-        Self { way, rounds: Arc::new(rounds), entropy }
+        Self { router, rounds: Arc::new(rounds), entropy }
     }
 
     /// The node's own Raft handle.
     pub fn consensus(&self) -> &Consensus {
-        &self.way.line.consensus
+        &self.router.caller.consensus
     }
 
     /// Whether the member `node` responds now. This node itself always counts as responding.
-    pub async fn answers(&self, node: u64) -> bool {
-        let PeerCaller { consensus, us, channels } = &self.way.line;
+    pub async fn is_responding(&self, node: u64) -> bool {
+        let PeerCaller { consensus, us, channels } = &self.router.caller;
         let Some(member) = consensus.member(node) else { return false };
         let asked = vec![(node, member.peer_address)];
-        node == us.node || !ask_programs(asked, *us, consensus.levels().newest(), channels).await.is_empty()
+        node == us.node || !fetch_versions(asked, *us, consensus.levels().newest(), channels).await.is_empty()
     }
 
     /// Proposes an encoded envelope on the leader, wherever that is, and waits for the outcome. Retries through elections until
@@ -201,51 +201,51 @@ impl Forwarder {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<Applied, ForwardError>> {
         Box::pin(async move {
             // Validate locally, because a remote node's refusal could not be told apart from other failures.
-            check(&envelope).map_err(ForwardError::Malformed)?;
-            let mut question = Question::Propose(envelope);
-            let mut taken = false;
+            decode_proposal(&envelope).map_err(ForwardError::Malformed)?;
+            let mut leader_request = LeaderRequest::Propose(envelope);
+            let mut may_be_proposed = false;
             let mut pause = PAUSE_MIN;
             loop {
-                match self.way.ask(&question, deadline).await {
-                    Ok(Answer::Applied(applied)) => {
+                match self.router.send(&leader_request, deadline).await {
+                    Ok(LeaderResponse::Applied(applied)) => {
                         self.consensus().note_own_write(&applied);
                         return Ok(applied);
                     }
-                    Err(Failure::Proposal(ProposeError::Malformed(error))) => {
+                    Err(RouteError::Proposal(ProposeError::Malformed(error))) => {
                         return Err(ForwardError::Malformed(error));
                     }
-                    Err(Failure::Proposal(ProposeError::Busy)) if !taken => {
+                    Err(RouteError::Proposal(ProposeError::Busy)) if !may_be_proposed => {
                         return Err(ForwardError::Busy);
                     }
-                    Err(Failure::Proposal(ProposeError::Unknown) | Failure::Lost { maybe: true })
-                    | Ok(Answer::Index(_)) => {
-                        taken = true;
+                    Err(RouteError::Proposal(ProposeError::Unknown) | RouteError::Lost { may_have_arrived: true })
+                    | Ok(LeaderResponse::Index(_)) => {
+                        may_be_proposed = true;
                         if planted(Bug::LostIsNotDone) {
                             return Err(ForwardError::NoLeader);
                         }
                         if planted(Bug::RetryUnderNewId) {
-                            question = self.renamed(question);
+                            leader_request = self.with_new_request_id(leader_request);
                         }
                     }
                     Err(
-                        Failure::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
-                        | Failure::Read(_)
-                        | Failure::Lost { maybe: false },
+                        RouteError::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
+                        | RouteError::Read(_)
+                        | RouteError::Lost { may_have_arrived: false },
                     ) => {}
                 }
-                if !self.pause(&mut pause, deadline).await {
-                    return Err(if taken { ForwardError::Unknown } else { ForwardError::NoLeader });
+                if !self.back_off(&mut pause, deadline).await {
+                    return Err(if may_be_proposed { ForwardError::Unknown } else { ForwardError::NoLeader });
                 }
             }
         })
     }
 
     /// Plants [`Bug::RetryUnderNewId`]: gives the proposal a new request id.
-    fn renamed(&self, question: Question) -> Question {
-        let Question::Propose(envelope) = &question else { return question };
-        let Ok(mut decoded) = codec::decode_envelope(envelope) else { return question };
+    fn with_new_request_id(&self, leader_request: LeaderRequest) -> LeaderRequest {
+        let LeaderRequest::Propose(envelope) = &leader_request else { return leader_request };
+        let Ok(mut decoded) = codec::decode_envelope(envelope) else { return leader_request };
         decoded.request_id = RequestId::from_bytes(random(&*self.entropy));
-        Question::Propose(codec::encode_envelope(&decoded).into())
+        LeaderRequest::Propose(codec::encode_envelope(&decoded).into())
     }
 
     /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.
@@ -263,7 +263,7 @@ impl Forwarder {
                     Ok(Err(error)) => error,
                     Err(_) => return Err(ReadError::Unreachable),
                 };
-                if !self.pause(&mut pause, deadline).await {
+                if !self.back_off(&mut pause, deadline).await {
                     return Err(error);
                 }
             }
@@ -276,13 +276,13 @@ impl Forwarder {
     /// See [`LinearizeError`].
     pub async fn linearize(&self, deadline: Instant) -> Result<Progress, LinearizeError> {
         let index = self.read_index(deadline).await.map_err(LinearizeError::NoIndex)?;
-        let reached = self.way.line.consensus.wait_applied(index, deadline).await;
+        let reached = self.router.caller.consensus.wait_applied(index, deadline).await;
         reached.map_err(LinearizeError::Behind)
     }
 
     /// Sleeps with exponential backoff, or returns `false` if the pause would reach the deadline. Half of each pause is random,
     /// so that callers do not all retry together.
-    async fn pause(&self, pause: &mut Duration, deadline: Instant) -> bool {
+    async fn back_off(&self, pause: &mut Duration, deadline: Instant) -> bool {
         let [chance] = random::<1>(&*self.entropy);
         let until = Instant::now() + *pause / 2 + *pause / 2 * u32::from(chance) / 256;
         if until >= deadline {
@@ -301,78 +301,93 @@ impl Forwarder {
         hops: u32,
         deadline: Instant,
     ) -> Result<Applied, ProposeError> {
-        match self.way.pass_on(from, &Question::Propose(envelope), hops, deadline).await {
-            Ok(Answer::Applied(applied)) => Ok(applied),
-            Err(Failure::Proposal(error)) => Err(error),
-            Err(Failure::Lost { maybe: false }) => Err(ProposeError::NotLeader { leader: None }),
-            Ok(Answer::Index(_)) | Err(Failure::Read(_) | Failure::Lost { maybe: true }) => Err(ProposeError::Unknown),
+        match self.router.serve_or_forward(from, &LeaderRequest::Propose(envelope), hops, deadline).await {
+            Ok(LeaderResponse::Applied(applied)) => Ok(applied),
+            Err(RouteError::Proposal(error)) => Err(error),
+            Err(RouteError::Lost { may_have_arrived: false }) => Err(ProposeError::NotLeader { leader: None }),
+            Ok(LeaderResponse::Index(_)) | Err(RouteError::Read(_) | RouteError::Lost { may_have_arrived: true }) => {
+                Err(ProposeError::Unknown)
+            }
         }
     }
 
     /// Serves a ReadIndex request from node `from` that has already passed `hops` intermediate nodes.
     pub async fn serve_read(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadError> {
-        match self.way.pass_on(from, &Question::Read, hops, deadline).await {
-            Ok(Answer::Index(index)) => {
+        match self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await {
+            Ok(LeaderResponse::Index(index)) => {
                 // The caller will wait for this index, so send the commit index without delay.
-                self.consensus().0.pace.hurry();
+                self.consensus().0.pace.release_commit_index();
                 Ok(index)
             }
-            Err(Failure::Read(error)) => Err(error),
-            Ok(Answer::Applied(_)) | Err(Failure::Proposal(_) | Failure::Lost { .. }) => Err(ReadError::Unreachable),
+            Err(RouteError::Read(error)) => Err(error),
+            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Lost { .. }) => {
+                Err(ReadError::Unreachable)
+            }
         }
     }
 }
 
 impl LeaderRouter {
     async fn read(&self, deadline: Instant) -> Result<u64, ReadError> {
-        match self.ask(&Question::Read, deadline).await {
-            Ok(Answer::Index(index)) => Ok(index),
-            Err(Failure::Read(error)) => Err(error),
-            Ok(Answer::Applied(_)) | Err(Failure::Proposal(_) | Failure::Lost { .. }) => Err(ReadError::Unreachable),
+        match self.send(&LeaderRequest::Read, deadline).await {
+            Ok(LeaderResponse::Index(index)) => Ok(index),
+            Err(RouteError::Read(error)) => Err(error),
+            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Lost { .. }) => {
+                Err(ReadError::Unreachable)
+            }
         }
     }
 
-    async fn here(&self, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
-        match question {
-            Question::Propose(envelope) => {
-                let applied = self.line.consensus.propose(envelope.clone(), deadline).await;
-                applied.map(Answer::Applied).map_err(Failure::Proposal)
+    async fn serve_locally(
+        &self,
+        leader_request: &LeaderRequest,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        match leader_request {
+            LeaderRequest::Propose(envelope) => {
+                let applied = self.caller.consensus.propose(envelope.clone(), deadline).await;
+                applied.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
             }
-            Question::Read => match timeout_at(deadline, self.line.consensus.read_index()).await {
-                Ok(index) => index.map(Answer::Index).map_err(Failure::Read),
-                Err(_) => Err(Failure::Read(ReadError::NoQuorum)),
+            LeaderRequest::Read => match timeout_at(deadline, self.caller.consensus.read_index()).await {
+                Ok(index) => index.map(LeaderResponse::Index).map_err(RouteError::Read),
+                Err(_) => Err(RouteError::Read(ReadError::NoQuorum)),
             },
         }
     }
 
     /// Sends the request to the current leader, and stops waiting as soon as the leader changes.
-    async fn ask(&self, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
-        let leader = match self.line.consensus.leader() {
+    async fn send(&self, leader_request: &LeaderRequest, deadline: Instant) -> Result<LeaderResponse, RouteError> {
+        let leader = match self.caller.consensus.leader() {
             Some(leader) => leader,
             None => {
-                let patience = deadline.min(Instant::now() + PAUSE_MAX);
-                let found = self.line.consensus.wait_leader(patience).await;
-                found.ok_or(Failure::Lost { maybe: false })?
+                let timeout_of_route = deadline.min(Instant::now() + PAUSE_MAX);
+                let found = self.caller.consensus.wait_leader(timeout_of_route).await;
+                found.ok_or(RouteError::Lost { may_have_arrived: false })?
             }
         };
-        if leader == self.line.us.node {
-            return self.here(question, deadline).await;
+        if leader == self.caller.us.node {
+            return self.serve_locally(leader_request, deadline).await;
         }
         tokio::select! {
             biased;
-            answer = self.ask_leader(leader, question, deadline) => answer,
-            Some(_) = self.line.consensus.leader_other_than(Some(leader)) => Err(Failure::Lost { maybe: true }),
+            answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
+            Some(_) = self.caller.consensus.leader_other_than(Some(leader)) => Err(RouteError::Lost { may_have_arrived: true }),
         }
     }
 
     /// Tries the direct link to the leader, then each other voter as an intermediate node.
-    async fn ask_leader(&self, leader: u64, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
+    async fn send_to_remote_leader(
+        &self,
+        leader: u64,
+        leader_request: &LeaderRequest,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
         // After this timeout, a leader that is only slow receives a duplicate, which is harmless.
-        let patience = self.line.patience();
-        let mut maybe = false;
+        let timeout_of_route = self.caller.route_timeout();
+        let mut may_have_arrived = false;
         if !self.is_cut(leader) {
-            match self.call(leader, question, 0, deadline.min(Instant::now() + patience)).await {
-                Err(Failure::Lost { maybe: lost }) => maybe = lost,
+            match self.call(leader, leader_request, 0, deadline.min(Instant::now() + timeout_of_route)).await {
+                Err(RouteError::Lost { may_have_arrived: lost }) => may_have_arrived = lost,
                 answer => {
                     self.note_cut(None);
                     return answer;
@@ -380,34 +395,40 @@ impl LeaderRouter {
             }
             self.note_cut(Some(leader));
         }
-        for via in self.voters_between(leader) {
-            match self.call(via, question, 0, deadline.min(Instant::now() + patience)).await {
-                Err(Failure::Lost { maybe: lost }) => maybe |= lost,
-                // This voter cannot reach the leader either, or the leader changed. Keep `maybe`: a copy may have arrived.
-                Err(Failure::Proposal(ProposeError::NotLeader { .. })) => {}
-                Err(Failure::Read(ReadError::NotLeader { .. } | ReadError::Unreachable)) => {}
+        for via in self.intermediate_voters(leader) {
+            match self.call(via, leader_request, 0, deadline.min(Instant::now() + timeout_of_route)).await {
+                Err(RouteError::Lost { may_have_arrived: lost }) => may_have_arrived |= lost,
+                // This voter cannot reach the leader either, or the leader changed. Keep `may_have_arrived`: a copy may have arrived.
+                Err(RouteError::Proposal(ProposeError::NotLeader { .. })) => {}
+                Err(RouteError::Read(ReadError::NotLeader { .. } | ReadError::Unreachable)) => {}
                 answer => return answer,
             }
         }
         // No other route works either, so the next attempt tries the direct link again.
         self.note_cut(None);
-        Err(Failure::Lost { maybe })
+        Err(RouteError::Lost { may_have_arrived })
     }
 
     /// Serves another node's request here, or forwards it to the leader at most once.
-    async fn pass_on(&self, from: u64, question: &Question, hops: u32, deadline: Instant) -> Result<Answer, Failure> {
-        let answer = self.here(question, deadline).await;
+    async fn serve_or_forward(
+        &self,
+        from: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        let answer = self.serve_locally(leader_request, deadline).await;
         let leader = match &answer {
-            Err(Failure::Proposal(ProposeError::NotLeader { leader }))
-            | Err(Failure::Read(ReadError::NotLeader { leader })) => *leader,
+            Err(RouteError::Proposal(ProposeError::NotLeader { leader }))
+            | Err(RouteError::Read(ReadError::NotLeader { leader })) => *leader,
             _ => None,
         };
         match leader {
-            Some(leader) if hops < HOPS_MAX && leader != from && leader != self.line.us.node => {
-                match self.call(leader, question, hops + 1, deadline).await {
+            Some(leader) if hops < HOPS_MAX && leader != from && leader != self.caller.us.node => {
+                match self.call(leader, leader_request, hops + 1, deadline).await {
                     // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
                     // leader is reachable.
-                    Err(Failure::Lost { maybe: false }) => answer,
+                    Err(RouteError::Lost { may_have_arrived: false }) => answer,
                     passed => passed,
                 }
             }
@@ -416,36 +437,42 @@ impl LeaderRouter {
     }
 
     fn is_cut(&self, leader: u64) -> bool {
-        let cut = self.cut.lock().unwrap_or_else(PoisonError::into_inner);
-        cut.is_some_and(|(node, until)| node == leader && Instant::now() < until)
+        let cut_link = self.cut_link.lock().unwrap_or_else(PoisonError::into_inner);
+        cut_link.is_some_and(|(node, until)| node == leader && Instant::now() < until)
     }
 
     fn note_cut(&self, leader: Option<u64>) {
-        let cut = leader.map(|leader| (leader, Instant::now() + CUT_FOR));
-        *self.cut.lock().unwrap_or_else(PoisonError::into_inner) = cut;
+        let cut_link = leader.map(|leader| (leader, Instant::now() + CUT_LINK_TTL));
+        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = cut_link;
     }
 
-    fn voters_between(&self, leader: u64) -> Vec<u64> {
-        let status = self.line.consensus.status();
+    fn intermediate_voters(&self, leader: u64) -> Vec<u64> {
+        let status = self.caller.consensus.status();
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        voters.filter(|voter| *voter != leader && *voter != self.line.us.node).collect()
+        voters.filter(|voter| *voter != leader && *voter != self.caller.us.node).collect()
     }
 
-    async fn call(&self, node: u64, question: &Question, hops: u32, deadline: Instant) -> Result<Answer, Failure> {
-        match question {
+    async fn call(
+        &self,
+        node: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        match leader_request {
             // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
-            Question::Propose(envelope) if hops == 0 => {
+            LeaderRequest::Propose(envelope) if hops == 0 => {
                 let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
-                match proposed.unwrap_or(Err(Lost { maybe: true })) {
-                    Ok(answer) => answer.map(Answer::Applied).map_err(Failure::Proposal),
-                    Err(Lost { maybe }) => Err(Failure::Lost { maybe }),
+                match proposed.unwrap_or(Err(NoResponse { may_have_arrived: true })) {
+                    Ok(answer) => answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal),
+                    Err(NoResponse { may_have_arrived }) => Err(RouteError::Lost { may_have_arrived }),
                 }
             }
-            Question::Read if hops == 0 => {
-                let asked = timeout_at(deadline, self.line.read_index(node)).await;
-                asked.unwrap_or(Err(Failure::Lost { maybe: true }))
+            LeaderRequest::Read if hops == 0 => {
+                let asked = timeout_at(deadline, self.caller.read_index(node)).await;
+                asked.unwrap_or(Err(RouteError::Lost { may_have_arrived: true }))
             }
-            question => self.line.call(node, question, hops, deadline).await,
+            leader_request => self.caller.call(node, leader_request, hops, deadline).await,
         }
     }
 
@@ -453,10 +480,10 @@ impl LeaderRouter {
     fn batcher(&self, node: u64) -> Arc<ProposalBatcher> {
         let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
         let batcher = batchers.entry(node).or_insert_with(|| {
-            let line = self.line.clone();
+            let caller = self.caller.clone();
             Arc::new(ProposalBatcher::start(move |envelopes| {
-                let line = line.clone();
-                Box::pin(async move { line.propose_many(node, envelopes).await })
+                let caller = caller.clone();
+                Box::pin(async move { caller.propose_many(node, envelopes).await })
             }))
         });
         Arc::clone(batcher)
@@ -465,62 +492,70 @@ impl LeaderRouter {
 
 impl PeerCaller {
     /// Timeout of one route. The request and its response take one round trip, and the leader may need two more.
-    fn patience(&self) -> Duration {
+    fn route_timeout(&self) -> Duration {
         self.consensus.timers().election_max() * 2 + self.consensus.round_trips().longest() * 3
     }
 
     fn client(&self, node: u64) -> Option<(Client, Arc<Calls>)> {
         let member = self.consensus.member(node)?;
-        let (channel, calls) = self.channels.channel_keeping(node, &member.peer_address, Lane::Forward).ok()?;
+        let (channel, calls) = self.channels.channel_with_state(node, &member.peer_address, Lane::Forward).ok()?;
         Some((Client::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX), calls))
     }
 
     async fn propose_many(&self, node: u64, envelopes: Vec<Bytes>) -> Answers {
-        let (client, calls) = self.client(node).ok_or(Lost { maybe: false })?;
+        let (client, calls) = self.client(node).ok_or(NoResponse { may_have_arrived: false })?;
         let request = wire::ProposeManyRequest { header: Some(self.us.header(node)), envelopes };
-        match timeout(self.patience(), calls.proposals.ask(Proposals(client), request)).await {
-            Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::proposed).collect()),
-            Ok(Err(status)) => Err(Lost { maybe: !was_never_proposed(&status) }),
-            Err(_) => Err(Lost { maybe: true }),
+        match timeout(self.route_timeout(), calls.proposals.ask(Proposals(client), request)).await {
+            Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::propose_result).collect()),
+            Ok(Err(status)) => Err(NoResponse { may_have_arrived: !was_never_proposed(&status) }),
+            Err(_) => Err(NoResponse { may_have_arrived: true }),
         }
     }
 
-    async fn read_index(&self, node: u64) -> Result<Answer, Failure> {
-        let (client, calls) = self.client(node).ok_or(Failure::Lost { maybe: false })?;
+    async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
+        let (client, calls) = self.client(node).ok_or(RouteError::Lost { may_have_arrived: false })?;
         let request = wire::ReadIndexRequest { header: Some(self.us.header(node)), hops: 0 };
-        let response = calls.reads.ask(ReadIndexes(client), request).await.map_err(lost)?;
-        convert::read(response).map(Answer::Index).map_err(Failure::Read)
+        let response = calls.reads.ask(ReadIndexes(client), request).await.map_err(route_error)?;
+        convert::read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
     }
 
-    async fn call(&self, node: u64, question: &Question, hops: u32, deadline: Instant) -> Result<Answer, Failure> {
-        let (mut client, _) = self.client(node).ok_or(Failure::Lost { maybe: false })?;
+    async fn call(
+        &self,
+        node: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        let (mut client, _) = self.client(node).ok_or(RouteError::Lost { may_have_arrived: false })?;
         let header = Some(self.us.header(node));
         let left = deadline.saturating_duration_since(Instant::now());
-        match question {
-            Question::Propose(envelope) => {
+        match leader_request {
+            LeaderRequest::Propose(envelope) => {
                 let envelope = envelope.clone();
                 let mut request = Request::new(wire::ProposeRequest { header, envelope, hops });
                 request.set_timeout(left);
                 let response = timeout_at(deadline, client.propose(request)).await;
-                let response = response.map_err(|_| Failure::Lost { maybe: true })?.map_err(lost)?;
-                let answer = convert::proposed(response.into_inner());
-                answer.map(Answer::Applied).map_err(Failure::Proposal)
+                let response =
+                    response.map_err(|_| RouteError::Lost { may_have_arrived: true })?.map_err(route_error)?;
+                let answer = convert::propose_result(response.into_inner());
+                answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
             }
-            Question::Read => {
+            LeaderRequest::Read => {
                 let mut request = Request::new(wire::ReadIndexRequest { header, hops });
                 request.set_timeout(left);
                 let response = timeout_at(deadline, client.read_index(request)).await;
-                let response = response.map_err(|_| Failure::Lost { maybe: true })?.map_err(lost)?;
-                let answer = convert::read(response.into_inner());
-                answer.map(Answer::Index).map_err(Failure::Read)
+                let response =
+                    response.map_err(|_| RouteError::Lost { may_have_arrived: true })?.map_err(route_error)?;
+                let answer = convert::read_index_result(response.into_inner());
+                answer.map(LeaderResponse::Index).map_err(RouteError::Read)
             }
         }
     }
 }
 
 #[allow(clippy::needless_pass_by_value)]
-fn lost(status: Status) -> Failure {
-    Failure::Lost { maybe: !was_never_proposed(&status) }
+fn route_error(status: Status) -> RouteError {
+    RouteError::Lost { may_have_arrived: !was_never_proposed(&status) }
 }
 
 /// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.

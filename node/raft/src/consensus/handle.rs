@@ -24,14 +24,14 @@ use plantao_domain::{Envelope, codec};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::assurance::Assurance;
+use super::assurance::QuorumTracker;
 use super::clocks::PeerClocks;
 use super::disk_space::DiskSpaceTable;
 use super::incarnations::Incarnations;
 use super::log_store::LogStore;
 use super::membership::{LeaderPreference, TransferError};
 use super::network::Network;
-use super::pace::Pace;
+use super::pace::ReplicationPacer;
 use super::profile::{self, Preference, Timers};
 use super::reachability::Reachability;
 use super::read_index::{ReadError, ReadRounds};
@@ -40,8 +40,8 @@ use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
 use super::types::{Applied, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
-use crate::consensus::identity::chains::Chains;
-use crate::consensus::leadership::fitness::Fitness;
+use crate::consensus::identity::chains::DigestComparer;
+use crate::consensus::leadership::fitness::LeaderFitness;
 use crate::consensus::leadership::row_verification::RowVerification;
 use crate::consensus::leadership::silence::HeartbeatDelays;
 use crate::consensus::leadership::stalled_transfer::TransferState;
@@ -80,9 +80,9 @@ pub struct Parts<L, N> {
     /// The free disk space of this node and its peers.
     pub disk_space: DiskSpaceTable,
     /// Paces replication. `log` and `network` must share this value.
-    pub pace: Pace,
+    pub pace: ReplicationPacer,
     /// Detects rolled-back nodes and clones. `network` must share this value.
-    pub recognition: RollbackDetector,
+    pub rollback_detector: RollbackDetector,
     /// Log and vote.
     pub log: L,
     /// Calls to peers.
@@ -152,12 +152,12 @@ pub(super) struct Inner {
     pub(super) clocks: PeerClocks,
     reachability: Reachability,
     disk_space: DiskSpaceTable,
-    pub(super) fitness: Fitness,
-    pub(super) assurance: Assurance,
+    pub(super) fitness: LeaderFitness,
+    pub(super) quorum_tracker: QuorumTracker,
     pub(super) starts: RowVerification,
-    pub(super) pace: Pace,
-    pub(super) recognition: RollbackDetector,
-    chains: Chains,
+    pub(super) pace: ReplicationPacer,
+    pub(super) rollback_detector: RollbackDetector,
+    chains: DigestComparer,
     incarnations: Incarnations,
     /// One membership change at a time.
     pub(super) changes: Mutex<()>,
@@ -167,11 +167,11 @@ pub(super) struct Inner {
     pub(super) skew_max: Duration,
     pub(super) in_flight: Arc<Semaphore>,
     runtime: tokio::runtime::Handle,
-    pub(super) silences: HeartbeatDelays,
+    pub(super) heartbeat_delays: HeartbeatDelays,
     /// The latest entry that a leader has reported as committed in its answer to a write of this node.
     pub(super) own_write: std::sync::Mutex<Option<LogId>>,
     pub(super) transfers: TransferState,
-    pub(super) wishes: std::sync::RwLock<LeaderPreference>,
+    pub(super) leader_preference: std::sync::RwLock<LeaderPreference>,
     elections: AtomicBool,
     levels: Arc<Levels>,
 }
@@ -197,14 +197,14 @@ impl Consensus {
         N::Network: NetSnapshot<TypeConfig, SnapshotData = Arc<VerifiedSnapshot>>,
     {
         let starts = RowVerification::new(parts.store.trust());
-        let chains = Chains::new(parts.node, &parts.store);
+        let chains = DigestComparer::new(parts.node, &parts.store);
         let (machine, applier) =
             StateMachine::start(parts.store, parts.snapshots, Arc::clone(&parts.levels)).map_err(StartError::Thread)?;
         let config = profile::config(&parts.cluster_name, parts.timers, parts.preference, parts.snapshot_entries);
         let raft = Raft::new(parts.node, config, parts.network, parts.log, machine)
             .await
             .map_err(|error| StartError::Raft(Box::new(error)))?;
-        parts.recognition.follow(&raft);
+        parts.rollback_detector.follow(&raft);
         parts.pace.follow(&raft, parts.timers);
         let consensus = Self(Arc::new(Inner {
             reads: ReadRounds::of_leader(raft.clone(), parts.timers.election_max(), parts.pace.round_trips.clone()),
@@ -213,11 +213,11 @@ impl Consensus {
             clocks: parts.clocks,
             reachability: Reachability::new(parts.node),
             disk_space: parts.disk_space,
-            fitness: Fitness::default(),
-            assurance: Assurance::default(),
+            fitness: LeaderFitness::default(),
+            quorum_tracker: QuorumTracker::default(),
             starts,
             pace: parts.pace,
-            recognition: parts.recognition,
+            rollback_detector: parts.rollback_detector,
             chains,
             incarnations: Incarnations::new(),
             changes: Mutex::default(),
@@ -226,10 +226,10 @@ impl Consensus {
             skew_max: parts.skew_max,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
             runtime: tokio::runtime::Handle::current(),
-            silences: HeartbeatDelays::new(parts.timers),
+            heartbeat_delays: HeartbeatDelays::new(parts.timers),
             own_write: std::sync::Mutex::default(),
             transfers: TransferState::default(),
-            wishes: std::sync::RwLock::default(),
+            leader_preference: std::sync::RwLock::default(),
             elections: AtomicBool::new(true),
             levels: parts.levels,
         }));
@@ -269,8 +269,8 @@ impl Consensus {
     }
 
     /// When this node last heard from a leader on another node. `None` if it has not since it started.
-    pub(super) fn leader_heard(&self) -> Option<Instant> {
-        self.0.silences.heard_at()
+    pub(super) fn leader_heard_at(&self) -> Option<Instant> {
+        self.0.heartbeat_delays.heard_at()
     }
 
     /// Sets whether this node starts an election when it hears no leader. Either way, it still votes and accepts a leadership
@@ -290,7 +290,7 @@ impl Consensus {
     ///
     /// # Errors
     /// This node is stopping, or cannot lead yet.
-    pub async fn stand(&self) -> Result<(), TransferError> {
+    pub async fn start_election(&self) -> Result<(), TransferError> {
         if self.is_leaving() {
             return Err(TransferError::Stopped);
         }
@@ -310,7 +310,7 @@ impl Consensus {
     ///
     /// # Errors
     /// Raft has stopped.
-    pub async fn shorten_log(&self, index: u64) -> Result<bool, Stopped> {
+    pub async fn purge_log_step(&self, index: u64) -> Result<bool, Stopped> {
         let status = self.status();
         if status.purged_index >= index {
             return Ok(true);
@@ -328,12 +328,12 @@ impl Consensus {
         if self.leads() {
             return self.status().quorum_silent_for.or(Some(Duration::ZERO));
         }
-        self.leader_heard().map(|heard| heard.elapsed())
+        self.leader_heard_at().map(|heard| heard.elapsed())
     }
 
     /// Whether this node believes that it is the leader, and is not suspended.
     pub fn leads(&self) -> bool {
-        self.0.raft.is_leader() && self.0.recognition.takes_part().is_ok()
+        self.0.raft.is_leader() && self.0.rollback_detector.check_not_suspended().is_ok()
     }
 
     /// The current leader, as far as this node knows.
@@ -350,9 +350,9 @@ impl Consensus {
     pub fn status(&self) -> Status {
         // This limit is longer than an election takes, so a successful election is not reported as time without a leader.
         let silence = self.timers().silence_max();
-        let contact = self.leader_heard().map(|heard| heard.elapsed());
+        let contact = self.leader_heard_at().map(|heard| heard.elapsed());
         let status = Status::of(&self.0.raft.metrics().borrow_watched(), &self.0.clocks, contact, silence);
-        if self.0.recognition.takes_part().is_ok() { status } else { status.of_suspended() }
+        if self.0.rollback_detector.check_not_suspended().is_ok() { status } else { status.of_suspended() }
     }
 
     /// How the other nodes' clocks compare with this node's clock.
@@ -376,7 +376,7 @@ impl Consensus {
     }
 
     /// Returns the voters that are low on disk space, if the other voters are not a majority. Clients may not write then.
-    pub fn disks_stop_writes(&self) -> Option<Vec<u64>> {
+    pub fn low_disks_that_block_writes(&self) -> Option<Vec<u64>> {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
@@ -385,12 +385,12 @@ impl Consensus {
     }
 
     /// The detector of rolled-back nodes and clones.
-    pub fn recognition(&self) -> &RollbackDetector {
-        &self.0.recognition
+    pub fn rollback_detector(&self) -> &RollbackDetector {
+        &self.0.rollback_detector
     }
 
     /// The check that this node and its peers hold the same data.
-    pub fn chains(&self) -> &Chains {
+    pub fn chains(&self) -> &DigestComparer {
         &self.0.chains
     }
 
@@ -407,9 +407,9 @@ impl Consensus {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<Applied, ProposeError>> {
         Box::pin(async move {
             let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
-            let limit = Deadline::of(&check(&envelope).map_err(ProposeError::Malformed)?);
+            let limit = Deadline::of(&decode_proposal(&envelope).map_err(ProposeError::Malformed)?);
             // A suspended node must not propose: as the only voter, it would commit the entry by itself.
-            self.0.recognition.takes_part().map_err(|_| ProposeError::NotLeader { leader: None })?;
+            self.0.rollback_detector.check_not_suspended().map_err(|_| ProposeError::NotLeader { leader: None })?;
             if let Err(forward) = self.0.raft.as_leader() {
                 return Err(ProposeError::NotLeader { leader: forward.leader_id });
             }
@@ -445,7 +445,7 @@ impl Consensus {
     /// # Errors
     /// See [`ReadError`].
     pub async fn read_index(&self) -> Result<u64, ReadError> {
-        self.0.recognition.takes_part().map_err(|_| ReadError::NotLeader { leader: None })?;
+        self.0.rollback_detector.check_not_suspended().map_err(|_| ReadError::NotLeader { leader: None })?;
         self.0.reads.index().await
     }
 
@@ -520,7 +520,7 @@ impl Consensus {
 }
 
 /// Decodes an envelope, and refuses any that a node could not apply.
-pub(super) fn check(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
+pub(super) fn decode_proposal(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
     if envelope.len() > PROPOSAL_BYTES_MAX {
         return Err(codec::DecodeError::TooLong { bytes: envelope.len() });
     }

@@ -27,24 +27,24 @@ const CALLS_MAX: usize = 4;
 /// Proposals that may wait for a call.
 const WAITING_MAX: usize = 4096;
 
-/// The call ended without a response. `maybe` is set if the other node may have accepted its proposals.
+/// The call ended without a response. `may_have_arrived` is set if the other node may have accepted its proposals.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Lost {
-    pub(super) maybe: bool,
+pub(super) struct NoResponse {
+    pub(super) may_have_arrived: bool,
 }
 
 pub(super) type Answer = Result<Applied, ProposeError>;
 /// One answer for each proposal of a call, in order.
-pub(super) type Answers = Result<Vec<Answer>, Lost>;
+pub(super) type Answers = Result<Vec<Answer>, NoResponse>;
 
-struct Waiting {
+struct QueuedProposal {
     envelope: Bytes,
-    reply: oneshot::Sender<Result<Answer, Lost>>,
+    reply: oneshot::Sender<Result<Answer, NoResponse>>,
 }
 
 /// Handle of the task that sends batches of proposals to one node.
 pub(super) struct ProposalBatcher {
-    queue: mpsc::Sender<Waiting>,
+    queue: mpsc::Sender<QueuedProposal>,
     task: AbortHandle,
 }
 
@@ -58,12 +58,12 @@ impl ProposalBatcher {
 
     /// Queues a proposal. If the future is dropped, a queued proposal is not sent, but a proposal in flight may still be
     /// accepted.
-    pub(super) async fn propose(&self, envelope: Bytes) -> Result<Answer, Lost> {
+    pub(super) async fn propose(&self, envelope: Bytes) -> Result<Answer, NoResponse> {
         let (reply, answer) = oneshot::channel();
-        match self.queue.try_send(Waiting { envelope, reply }) {
-            Ok(()) => answer.await.unwrap_or(Err(Lost { maybe: true })),
+        match self.queue.try_send(QueuedProposal { envelope, reply }) {
+            Ok(()) => answer.await.unwrap_or(Err(NoResponse { may_have_arrived: true })),
             Err(mpsc::error::TrySendError::Full(_)) => Ok(Err(ProposeError::Busy)),
-            Err(mpsc::error::TrySendError::Closed(_)) => Err(Lost { maybe: false }),
+            Err(mpsc::error::TrySendError::Closed(_)) => Err(NoResponse { may_have_arrived: false }),
         }
     }
 }
@@ -74,7 +74,7 @@ impl Drop for ProposalBatcher {
     }
 }
 
-async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiting: mpsc::Receiver<Waiting>) {
+async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiting: mpsc::Receiver<QueuedProposal>) {
     let mut calls = FuturesUnordered::new();
     loop {
         let mut group = Vec::new();
@@ -93,17 +93,18 @@ async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiti
                 let called = call(envelopes);
                 // A panic fails only this call's proposals; the task survives for later ones.
                 let called = AssertUnwindSafe(called).catch_unwind();
-                calls.push(async move { answer(called.await.unwrap_or(Err(Lost { maybe: true })), replies) });
+                calls.push(async move { answer(called.await.unwrap_or(Err(NoResponse { may_have_arrived: true })), replies) });
             }
             Some(()) = calls.next() => {}
         }
     }
 }
 
-fn answer(answers: Answers, replies: Vec<oneshot::Sender<Result<Answer, Lost>>>) {
+fn answer(answers: Answers, replies: Vec<oneshot::Sender<Result<Answer, NoResponse>>>) {
     // If the numbers of answers and proposals differ, the outcome of every proposal is unknown.
-    let answers = answers
-        .and_then(|answers| if answers.len() == replies.len() { Ok(answers) } else { Err(Lost { maybe: true }) });
+    let answers = answers.and_then(|answers| {
+        if answers.len() == replies.len() { Ok(answers) } else { Err(NoResponse { may_have_arrived: true }) }
+    });
     // A proposer that went away needs no answer.
     match answers {
         Ok(answers) => {
@@ -212,12 +213,14 @@ mod tests {
     // A lost call, or a response with the wrong number of answers, fails every proposal of the batch.
     #[tokio::test]
     async fn failed_or_incomplete_call_fails_every_proposal_in_the_batch() {
-        for (answers, maybe) in [(Ok(Vec::new()), true), (Err(Lost { maybe: false }), false)] {
+        for (answers, may_have_arrived) in
+            [(Ok(Vec::new()), true), (Err(NoResponse { may_have_arrived: false }), false)]
+        {
             let batcher = ProposalBatcher::start(move |_| {
                 let answers: Answers = answers.clone();
                 Box::pin(async move { answers })
             });
-            assert_eq!(batcher.propose(number(1)).await, Err(Lost { maybe }));
+            assert_eq!(batcher.propose(number(1)).await, Err(NoResponse { may_have_arrived }));
         }
     }
 
@@ -226,10 +229,10 @@ mod tests {
         let batcher = ProposalBatcher::start(|envelopes: Vec<Bytes>| {
             Box::pin(async move {
                 assert_ne!(envelopes, [number(1)], "as the test wants");
-                Err(Lost { maybe: false })
+                Err(NoResponse { may_have_arrived: false })
             })
         });
-        assert_eq!(batcher.propose(number(1)).await, Err(Lost { maybe: true }));
-        assert_eq!(batcher.propose(number(2)).await, Err(Lost { maybe: false }));
+        assert_eq!(batcher.propose(number(1)).await, Err(NoResponse { may_have_arrived: true }));
+        assert_eq!(batcher.propose(number(2)).await, Err(NoResponse { may_have_arrived: false }));
     }
 }

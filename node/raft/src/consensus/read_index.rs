@@ -75,7 +75,8 @@ impl ReadRounds {
     /// then for its own.
     pub(super) fn of_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
         Self::start(move || {
-            let (raft, round_max) = (raft.clone(), round_max + round_trips.longest() * 2);
+            let raft = raft.clone();
+            let round_max = round_max + round_trips.longest() * 2;
             Box::pin(async move { confirm(&raft, round_max).await })
         })
     }

@@ -123,7 +123,7 @@ async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_was_away_too_long_gets_a_snapshot() {
+async fn follower_behind_the_purged_log_gets_a_snapshot() {
     let mut cluster = Cluster::start(&MIXED).await;
     let leader = cluster.leader().await;
     // Prefer the off-site node, so that a sled store installs a snapshot that a fjall store wrote.
@@ -173,15 +173,15 @@ async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_is_assured_only_while_a_majority_answers() {
+async fn leader_is_current_with_quorum_only_while_a_majority_responds() {
     let mut cluster = Cluster::start(&MIXED).await;
     let leader = cluster.leader().await;
     let consensus = cluster.nodes[&leader].consensus.clone();
-    eventually("assurance", || consensus.is_assured()).await;
+    eventually("assurance", || consensus.is_current_with_quorum()).await;
     for node in (1..=3).filter(|node| *node != leader) {
         cluster.stop(node).await;
     }
-    eventually("its end", || !consensus.is_assured()).await;
+    eventually("its end", || !consensus.is_current_with_quorum()).await;
     drop(consensus);
     cluster.stop_all().await;
 }

@@ -10,9 +10,9 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::gate::{Caller, Gate};
-use super::in_turn::{Answers, in_turn, in_turn_abridged};
-use crate::consensus::convert::{links, wire_links, wire_proposed, wire_read};
+use super::gate::{Caller, PeerAuthorizer};
+use super::in_turn::{Answers, answer_in_order, answer_in_order_abridged};
+use crate::consensus::convert::{links, wire_links, wire_propose_result, wire_read_index_result};
 use crate::consensus::forward::HOPS_MAX;
 use crate::consensus::proposal_batch::GROUP_MAX;
 use crate::consensus::{Connection, DiskFault, DiskSpace, Forwarder, ProposeError};
@@ -25,15 +25,15 @@ const READ_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
 pub struct PeerForwardService {
-    gate: Gate,
+    authorizer: PeerAuthorizer,
     forwarder: Forwarder,
     stopping: CancellationToken,
 }
 
 impl PeerForwardService {
     /// Creates the service. Long-lived streams end when `stopping` is cancelled.
-    pub fn new(gate: Gate, forwarder: Forwarder, stopping: CancellationToken) -> Self {
-        Self { gate, forwarder, stopping }
+    pub fn new(authorizer: PeerAuthorizer, forwarder: Forwarder, stopping: CancellationToken) -> Self {
+        Self { authorizer, forwarder, stopping }
     }
 
     async fn answer_proposals(
@@ -42,7 +42,7 @@ impl PeerForwardService {
         request: wire::ProposeManyRequest,
     ) -> Result<wire::ProposeManyResponse, Status> {
         let wire::ProposeManyRequest { header, envelopes } = request;
-        let from = self.gate.admit(caller, header.as_ref())?;
+        let from = self.authorizer.admit(caller, header.as_ref())?;
         if envelopes.len() > GROUP_MAX {
             return Err(Status::invalid_argument(format!(
                 "{} proposals came in one message, and {GROUP_MAX} is the most; send them in several",
@@ -53,8 +53,8 @@ impl PeerForwardService {
         let proposing = envelopes.into_iter().map(|envelope| self.forwarder.serve_propose(from, envelope, 0, deadline));
         let answers = join_all(proposing).await.into_iter().map(|result| match result {
             // An envelope that this version cannot decode is not proposed, and does not affect the rest of the batch.
-            Err(ProposeError::Malformed(_)) => wire_proposed(Err(ProposeError::NotLeader { leader: None })),
-            result => wire_proposed(result),
+            Err(ProposeError::Malformed(_)) => wire_propose_result(Err(ProposeError::NotLeader { leader: None })),
+            result => wire_propose_result(result),
         });
         Ok(wire::ProposeManyResponse { answers: answers.collect() })
     }
@@ -65,10 +65,10 @@ impl PeerForwardService {
         request: wire::ReadIndexRequest,
     ) -> Result<wire::ReadIndexResponse, Status> {
         let wire::ReadIndexRequest { header, hops } = request;
-        let from = self.gate.admit(caller, header.as_ref())?;
+        let from = self.authorizer.admit(caller, header.as_ref())?;
         check_hops(hops)?;
         let index = self.forwarder.serve_read(from, hops, Instant::now() + READ_MAX).await;
-        Ok(wire_read(index))
+        Ok(wire_read_index_result(index))
     }
 
     async fn answer_hello(
@@ -77,21 +77,21 @@ impl PeerForwardService {
         connection: &Connection,
         mut request: wire::HelloRequest,
     ) -> Result<wire::HelloResponse, Status> {
-        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.admit(caller, request.header.as_ref())?;
         let consensus = self.forwarder.consensus();
         consensus.round_trips().note_reported(from, request.round_trip_ms);
-        let standing = request.header.as_mut().and_then(|header| header.standing.take());
-        let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
+        let progress = request.header.as_mut().and_then(|header| header.standing.take());
+        let is_active = !progress.as_ref().is_some_and(|progress| progress.suspended);
         let status = consensus.status();
-        let is_led = status.leader.is_some();
-        let recognition = consensus.recognition();
-        let in_place = recognition.in_place(standing.as_ref()).await;
-        let start_id = standing.as_ref().and_then(|standing| standing.start_ids.first().copied());
-        let objection = recognition.on_hello(from, standing, request.objection, connection, is_led).await;
-        let start_unsaved = !recognition.confirm_start(from, start_id).await;
+        let hears_leader = status.leader.is_some();
+        let rollback_detector = consensus.rollback_detector();
+        let in_place = rollback_detector.committed_entry_at_caller_index(progress.as_ref()).await;
+        let start_id = progress.as_ref().and_then(|progress| progress.start_ids.first().copied());
+        let objection = rollback_detector.on_hello(from, progress, request.objection, connection, hears_leader).await;
+        let start_unsaved = !rollback_detector.confirm_start(from, start_id).await;
         let chain = consensus.chains().answer(from, request.chain).await;
         let now = std::time::Instant::now();
-        if takes_part && objection.is_none() {
+        if is_active && objection.is_none() {
             consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
             if let Ok(source) = connection.from.parse() {
                 consensus.reachability().note_source(from, source);
@@ -107,12 +107,12 @@ impl PeerForwardService {
             version: PROGRAM.to_owned(),
             links: wire_links(consensus.reachability().reports_for_peer(from, now)),
             low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
-            standing: recognition.introduction(is_led),
+            standing: rollback_detector.hello_report(hears_leader),
             objection,
             in_place,
             chain: chain.into(),
             verified_percent: consensus.verified_percent(consensus.node()),
-            works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
+            works_with: if status.leads() { rollback_detector.accepted_starts() } else { Vec::new() },
             start_unsaved,
             disk_fault: DiskFault::to_wire(consensus.disk_fault(consensus.node())).into(),
             writes_stall: status.leads() && consensus.writes_stall(),
@@ -140,14 +140,14 @@ impl ForwardService for PeerForwardService {
     async fn propose(&self, request: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
         let caller = Caller::of(&request)?;
         let wire::ProposeRequest { header, envelope, hops } = request.into_inner();
-        let from = self.gate.admit(caller, header.as_ref())?;
+        let from = self.authorizer.admit(caller, header.as_ref())?;
         check_hops(hops)?;
         let deadline = Instant::now() + PROPOSE_MAX;
         match self.forwarder.serve_propose(from, envelope, hops, deadline).await {
             Err(ProposeError::Malformed(error)) => Err(Status::invalid_argument(format!(
                 "the proposal is not a whole envelope: {error}; use nodes of the same version"
             ))),
-            result => Ok(Response::new(wire_proposed(result))),
+            result => Ok(Response::new(wire_propose_result(result))),
         }
     }
 
@@ -159,7 +159,7 @@ impl ForwardService for PeerForwardService {
     ) -> Result<Response<Self::ProposalsStream>, Status> {
         let caller = Caller::of(&request)?;
         let service = Arc::new(self.clone());
-        Ok(in_turn(request.into_inner(), &self.stopping, move |request| {
+        Ok(answer_in_order(request.into_inner(), &self.stopping, move |request| {
             let service = Arc::clone(&service);
             async move { service.answer_proposals(caller, request).await }
         }))
@@ -181,7 +181,7 @@ impl ForwardService for PeerForwardService {
     ) -> Result<Response<Self::ReadIndexesStream>, Status> {
         let caller = Caller::of(&request)?;
         let service = Arc::new(self.clone());
-        Ok(in_turn(request.into_inner(), &self.stopping, move |request| {
+        Ok(answer_in_order(request.into_inner(), &self.stopping, move |request| {
             let service = Arc::clone(&service);
             async move { service.answer_read(caller, request).await }
         }))
@@ -200,7 +200,7 @@ impl ForwardService for PeerForwardService {
     ) -> Result<Response<Self::HellosStream>, Status> {
         let caller = Caller::of(&request)?;
         let open = Arc::new((self.clone(), Caller::connection(&request)?));
-        Ok(in_turn_abridged(request.into_inner(), &self.stopping, move |request| {
+        Ok(answer_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
             let open = Arc::clone(&open);
             async move { open.0.answer_hello(caller, &open.1, request).await }
         }))

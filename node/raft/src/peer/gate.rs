@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use plantao_proto::peer::v1::PeerHeader;
 use tonic::{Request, Status};
 
-use crate::consensus::{self, Affiliation, Connection, Consensus, HeaderError, incarnations};
+use crate::consensus::{self, ClusterIdentity, Connection, Consensus, HeaderError, incarnations};
 use crate::transport::peer_identity;
 use plantao_node_store::storage::state::StateStore;
 
@@ -16,22 +16,22 @@ const SEEN_MAX: usize = 1024;
 
 /// Checks the caller of each request on the peer plane. Cheap to clone.
 #[derive(Clone)]
-pub struct Gate {
-    us: Affiliation,
+pub struct PeerAuthorizer {
+    us: ClusterIdentity,
     consensus: Consensus,
     /// Ids of nodes that were members when they called. Ids are never reused, so a node that is listed here but is no longer a
     /// member was removed. An unknown id may be a new member that this node has not learned of yet, and refusing it could keep
     /// this node from ever catching up.
-    seen: Arc<Mutex<BTreeSet<u64>>>,
+    seen_members: Arc<Mutex<BTreeSet<u64>>>,
     /// Nodes of an older incarnation whose calls have been logged, so that each node is logged only once.
-    past: Arc<Mutex<BTreeSet<u64>>>,
+    logged_old_nodes: Arc<Mutex<BTreeSet<u64>>>,
     /// The replicated state, which still lists removed nodes after a restart.
     rows: Option<Arc<dyn StateStore>>,
 }
 
-impl Gate {
-    pub fn new(us: Affiliation, consensus: Consensus) -> Self {
-        Self { us, consensus, seen: Arc::default(), past: Arc::default(), rows: None }
+impl PeerAuthorizer {
+    pub fn new(us: ClusterIdentity, consensus: Consensus) -> Self {
+        Self { us, consensus, seen_members: Arc::default(), logged_old_nodes: Arc::default(), rows: None }
     }
 
     /// Also refuses nodes that these rows list as removed, even if this node never saw them as members.
@@ -53,12 +53,12 @@ impl Gate {
     pub fn admit(&self, caller: Caller, header: Option<&PeerHeader>) -> Result<u64, Status> {
         let from = self.us.check(header, Some(caller.0)).map_err(|error| self.refuse(caller, error))?;
         let member = self.consensus.member(from).is_some();
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen_members = self.seen_members.lock().unwrap_or_else(PoisonError::into_inner);
         if member {
-            if seen.len() < SEEN_MAX {
-                seen.insert(from);
+            if seen_members.len() < SEEN_MAX {
+                seen_members.insert(from);
             }
-        } else if seen.contains(&from) || self.is_removed(from) {
+        } else if seen_members.contains(&from) || self.is_removed(from) {
             return Err(Status::permission_denied(format!(
                 "node {from} was removed from the cluster; stop it, and let it join again as a new node"
             )));
@@ -70,12 +70,12 @@ impl Gate {
     fn refuse(&self, caller: Caller, error: HeaderError) -> Status {
         let mut status = refusal(error);
         if let HeaderError::Incarnation { theirs, ours } = error {
-            incarnations::tell(&mut status, ours);
+            incarnations::attach_to_refusal(&mut status, ours);
             if theirs > ours {
                 self.consensus.incarnations().note(theirs);
             } else {
-                let mut past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
-                if past.len() < SEEN_MAX && past.insert(caller.0) {
+                let mut logged_old_nodes = self.logged_old_nodes.lock().unwrap_or_else(PoisonError::into_inner);
+                if logged_old_nodes.len() < SEEN_MAX && logged_old_nodes.insert(caller.0) {
                     tracing::warn!(
                         node = caller.0,
                         incarnation = theirs,

@@ -1,6 +1,6 @@
 //! Serves streaming calls that carry many requests. The server answers each request before it reads the next.
 
-use crate::consensus::abridge::{Memory, Repeating};
+use crate::consensus::abridge::{AbridgeState, Abridgeable};
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,7 +11,7 @@ use tonic::{Response, Status, Streaming};
 pub(super) type Answers<A> = BoxStream<'static, Result<A, Status>>;
 
 /// Answers the requests in order. The stream ends between two requests when the node stops, because callers never end it.
-pub(super) fn in_turn<Q, A, F>(
+pub(super) fn answer_in_order<Q, A, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,
     answer: impl Fn(Q) -> F + Send + 'static,
@@ -24,8 +24,8 @@ where
     Response::new(requests.take_until(stopping.clone().cancelled_owned()).and_then(answer).boxed())
 }
 
-/// As [`in_turn`], but with repeated fields left out of messages. A response is abridged only if its request was.
-pub(super) fn in_turn_abridged<Q: Repeating, A: Repeating, F>(
+/// As [`answer_in_order`], but with repeated fields left out of messages. A response is abridged only if its request was.
+pub(super) fn answer_in_order_abridged<Q: Abridgeable, A: Abridgeable, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,
     answer: impl Fn(Q) -> F + Send + 'static,
@@ -33,9 +33,11 @@ pub(super) fn in_turn_abridged<Q: Repeating, A: Repeating, F>(
 where
     F: Future<Output = Result<A, Status>> + Send + 'static,
 {
-    let (received, sent) = (Mutex::new(Memory::default()), Arc::new(Mutex::new(Memory::default())));
-    in_turn(requests, stopping, move |mut request: Q| {
-        let (is_abridged, sent) = (!request.steps().is_empty(), Arc::clone(&sent));
+    let received = Mutex::new(AbridgeState::default());
+    let sent = Arc::new(Mutex::new(AbridgeState::default()));
+    answer_in_order(requests, stopping, move |mut request: Q| {
+        let is_abridged = !request.steps().is_empty();
+        let sent = Arc::clone(&sent);
         let answering = received.lock().unwrap_or_else(PoisonError::into_inner).restore(request).map(&answer);
         async move {
             let answer = answering?.await?;

@@ -9,7 +9,7 @@ mod stand_in;
 mod succession_service;
 
 pub use forward_service::PeerForwardService;
-pub use gate::{Caller, Gate};
+pub use gate::{Caller, PeerAuthorizer};
 pub use raft_service::PeerRaftService;
 pub use stand_in::StandIn;
 pub use succession_service::PeerSuccessionService;

@@ -10,37 +10,42 @@ use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::gate::{Caller, Gate};
-use super::in_turn::{Answers, in_turn_abridged};
-use crate::consensus::{Consensus, InboundError, Succession};
+use super::gate::{Caller, PeerAuthorizer};
+use super::in_turn::{Answers, answer_in_order_abridged};
+use crate::consensus::{Consensus, FastFailover, InboundError};
 use plantao_node_store::storage::snapshot::{self, SnapshotId, SnapshotReceiver, Snapshots, VerifiedSnapshot};
 
 #[derive(Clone)]
 pub struct PeerRaftService {
-    gate: Gate,
+    authorizer: PeerAuthorizer,
     consensus: Consensus,
     snapshots: Arc<Snapshots>,
     /// Allows one incoming snapshot at a time, because a second sender would write into the same file.
     receiving: Arc<Mutex<()>>,
     stopping: CancellationToken,
-    succession: Option<Succession>,
+    succession: Option<FastFailover>,
 }
 
 impl PeerRaftService {
     /// `snapshots` is the directory that the state machine installs from. Calls that stay open end when `stopping` is
     /// cancelled.
-    pub fn new(gate: Gate, consensus: Consensus, snapshots: Arc<Snapshots>, stopping: CancellationToken) -> Self {
-        Self { gate, consensus, snapshots, receiving: Arc::default(), stopping, succession: None }
+    pub fn new(
+        authorizer: PeerAuthorizer,
+        consensus: Consensus,
+        snapshots: Arc<Snapshots>,
+        stopping: CancellationToken,
+    ) -> Self {
+        Self { authorizer, consensus, snapshots, receiving: Arc::default(), stopping, succession: None }
     }
 
     /// Reports to `succession` which nodes have open streams of entries or heartbeats.
     #[must_use]
-    pub fn with_succession(self, succession: Succession) -> Self {
+    pub fn with_succession(self, succession: FastFailover) -> Self {
         Self { succession: Some(succession), ..self }
     }
 
     async fn answer(&self, caller: Caller, request: wire::AppendRequest) -> Result<wire::AppendResponse, Status> {
-        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.admit(caller, request.header.as_ref())?;
         self.consensus.on_append(from, request).await.map_err(failed)
     }
 
@@ -100,7 +105,7 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<Self::AppendsStream>, Status> {
         let caller = Caller::of(&request)?;
         let open = Arc::new((self.clone(), OnceLock::new()));
-        Ok(in_turn_abridged(request.into_inner(), &self.stopping, move |request| {
+        Ok(answer_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
             let open = Arc::clone(&open);
             async move {
                 let (service, call) = &*open;
@@ -115,14 +120,14 @@ impl RaftService for PeerRaftService {
     async fn vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
         let caller = Caller::of(&request)?;
         let request = request.into_inner();
-        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.admit(caller, request.header.as_ref())?;
         self.consensus.on_vote(from, request).await.map(Response::new).map_err(failed)
     }
 
     async fn pre_vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
         let caller = Caller::of(&request)?;
         let request = request.into_inner();
-        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.admit(caller, request.header.as_ref())?;
         self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(failed)
     }
 
@@ -132,7 +137,7 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
         let caller = Caller::of(&request)?;
         let request = request.into_inner();
-        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.admit(caller, request.header.as_ref())?;
         self.consensus.on_transfer(from, request).await.map(Response::new).map_err(failed)
     }
 
@@ -145,7 +150,7 @@ impl RaftService for PeerRaftService {
         let Some(wire::SnapshotPart { part: Some(Part::Header(header)) }) = parts.message().await? else {
             return Err(Status::invalid_argument("a snapshot begins with its header"));
         };
-        let from = self.gate.admit(caller, header.header.as_ref())?;
+        let from = self.authorizer.admit(caller, header.header.as_ref())?;
         self.consensus.check_snapshot(from, &header).await.map_err(failed)?;
         let id = snapshot_id(&header.description)?;
         let _one = self.receiving()?;
@@ -164,7 +169,7 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<wire::SnapshotProgressResponse>, Status> {
         let caller = Caller::of(&request)?;
         let request = request.into_inner();
-        self.gate.admit(caller, request.header.as_ref())?;
+        self.authorizer.admit(caller, request.header.as_ref())?;
         let id = snapshot_id(&request.description)?;
         let _one = self.receiving()?;
         let snapshots = Arc::clone(&self.snapshots);

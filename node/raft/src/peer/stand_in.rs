@@ -25,7 +25,8 @@ use tonic::{Request, Response, Status, Streaming};
 use super::gate::Caller;
 use super::in_turn::Answers;
 use crate::transport::{
-    Acceptor, AcceptorOptions, BindError, Inlets, Map, Plane, PlaneLayer, ServerLimits, TlsReloader, Tunnels, server,
+    Acceptor, AcceptorOptions, BindError, Plane, PlaneLayer, ServerLimits, TlsReloader, TunnelMap, TunnelTargets,
+    Tunnels, server,
 };
 
 /// A node counts as present for this long after its last Hello. Nodes send one every second.
@@ -37,7 +38,7 @@ const NODES_MAX: usize = 256;
 
 /// A running temporary relay.
 pub struct StandIn {
-    greeter: Greeter,
+    greeter: RelayHelloService,
     tasks: JoinSet<()>,
 }
 
@@ -53,12 +54,12 @@ impl StandIn {
         process_id: u64,
     ) -> Result<Self, BindError> {
         let mut acceptor = Acceptor::bind(AcceptorOptions::for_plane(Plane::Peer, address), tls.server()).await?;
-        let (tunnels, layer) =
-            (Tunnels::new(tls.client(), process_id), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
+        let tunnels = Tunnels::new(tls.client(), process_id);
+        let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
         let node = tls.identity().node_id().unwrap_or_default();
-        let greeter = Greeter { node, clock, tunnels: tunnels.clone(), callers: Arc::default() };
-        let (mut tasks, inlets) =
-            (JoinSet::new(), Inlets { public: None, admin: None, page: None, peer: acceptor.inlet() });
+        let greeter = RelayHelloService { node, clock, tunnels: tunnels.clone(), callers: Arc::default() };
+        let mut tasks = JoinSet::new();
+        let inlets = TunnelTargets { public: None, admin: None, page: None, peer: acceptor.inlet() };
         tasks.spawn(tunnels.serve(acceptor.tunnel_calls(), layer.clone(), inlets));
         // A Hello of fifty nodes has a few kilobytes.
         let service = peer::forward(greeter.clone()).request_bytes_max(256 << 10);
@@ -86,9 +87,9 @@ impl StandIn {
     }
 
     /// Returns a `Network` in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
-    pub async fn way_to(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
+    pub async fn tunnel_to(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
         for node in self.relayed() {
-            let way = Through { tunnels: self.greeter.tunnels.clone(), node };
+            let way = TunnelNetwork { tunnels: self.greeter.tunnels.clone(), node };
             let securing = async { tls.secure(way.tunnels.reach(node, wire::Port::Peer).await?, expected).await };
             if let Ok(Ok(_)) = timeout(REACH_TIME_MAX, securing).await {
                 return Some(Network::Foreign(Arc::new(way)));
@@ -103,12 +104,12 @@ impl StandIn {
     }
 }
 
-struct Through {
+struct TunnelNetwork {
     tunnels: Tunnels,
     node: u64,
 }
 
-impl Sockets for Through {
+impl Sockets for TunnelNetwork {
     fn connect<'a>(&'a self, _: &'a str) -> Later<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async {
             let stream = self.tunnels.reach(self.node, wire::Port::Peer).await.map_err(io::Error::other)?;
@@ -129,14 +130,14 @@ struct RecentCaller {
 }
 
 #[derive(Clone)]
-struct Greeter {
+struct RelayHelloService {
     node: u64,
     clock: SharedClock,
     tunnels: Tunnels,
     callers: Arc<Mutex<BTreeMap<u64, RecentCaller>>>,
 }
 
-impl Greeter {
+impl RelayHelloService {
     fn callers(&self) -> MutexGuard<'_, BTreeMap<u64, RecentCaller>> {
         let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
         callers.retain(|_, caller| caller.at.elapsed() <= HEARD_WITHIN);
@@ -152,7 +153,7 @@ impl Greeter {
         }
         // The map needs no addresses, because a temporary relay never dials; it only asks units to call back.
         let members = callers.keys().chain([&self.node]).map(|node| (*node, String::new())).collect();
-        self.tunnels.follow(Map { members, ..Map::default() });
+        self.tunnels.follow(TunnelMap { members, ..TunnelMap::default() });
         self.tunnels.round_trips().note_reported(from, hello.round_trip_ms);
     }
 }
@@ -161,7 +162,7 @@ fn only_relays<T>() -> Result<T, Status> {
     Err(Status::failed_precondition("this server is a temporary relay, and only forwards traffic"))
 }
 
-impl ForwardService for Greeter {
+impl ForwardService for RelayHelloService {
     type ProposalsStream = Answers<wire::ProposeManyResponse>;
     type ReadIndexesStream = Answers<wire::ReadIndexResponse>;
     type HellosStream = Answers<wire::HelloResponse>;

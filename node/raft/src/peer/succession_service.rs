@@ -4,17 +4,17 @@ use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::SuccessionService;
 use tonic::{Request, Response, Status};
 
-use super::gate::{Caller, Gate};
-use crate::consensus::Succession;
+use super::gate::{Caller, PeerAuthorizer};
+use crate::consensus::FastFailover;
 
 pub struct PeerSuccessionService {
-    gate: Gate,
-    succession: Succession,
+    authorizer: PeerAuthorizer,
+    succession: FastFailover,
 }
 
 impl PeerSuccessionService {
-    pub fn new(gate: Gate, succession: Succession) -> Self {
-        Self { gate, succession }
+    pub fn new(authorizer: PeerAuthorizer, succession: FastFailover) -> Self {
+        Self { authorizer, succession }
     }
 }
 
@@ -25,7 +25,7 @@ impl SuccessionService for PeerSuccessionService {
     ) -> Result<Response<wire::ConfirmLeaderGoneResponse>, Status> {
         let caller = Caller::of(&request)?;
         let request = request.into_inner();
-        self.gate.admit(caller, request.header.as_ref())?;
-        Ok(Response::new(self.succession.confirm(request.leader).await))
+        self.authorizer.admit(caller, request.header.as_ref())?;
+        Ok(Response::new(self.succession.confirm_leader_gone(request.leader).await))
     }
 }

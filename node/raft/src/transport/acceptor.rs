@@ -13,7 +13,7 @@ use super::tls::ServerTls;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
 use plantao_client_core::transport::{
-    ALPN_H2, Fingerprint, Gathered, Guarded, Leaf, Listener, Network, Socket, Stream,
+    ALPN_H2, CoalescingStream, Fingerprint, Guarded, Leaf, Listener, Network, Socket, Stream,
 };
 use plantao_message::text;
 use rustls::pki_types::CertificateDer;
@@ -141,7 +141,7 @@ pub struct Acceptor {
     options: AcceptorOptions,
     tls: ServerTls,
     meter: AcceptorMeter,
-    inlet: Inlet,
+    inlet: ConnectionSender,
     from_inlet: mpsc::Receiver<Stream>,
     tunnels: Option<mpsc::Sender<TunnelCall>>,
 }
@@ -149,9 +149,9 @@ pub struct Acceptor {
 /// Hands an acceptor connections that this node opened itself, for callers that cannot reach its port. These connections pass the
 /// same handshake and limits as the port's.
 #[derive(Clone, Debug)]
-pub struct Inlet(mpsc::Sender<Stream>);
+pub struct ConnectionSender(mpsc::Sender<Stream>);
 
-impl Inlet {
+impl ConnectionSender {
     /// An inlet, and the queue in which its connections arrive.
     pub fn new() -> (Self, mpsc::Receiver<Stream>) {
         let (inlet, queue) = mpsc::channel(READY_MAX);
@@ -181,12 +181,12 @@ impl Acceptor {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
         let local_addr = listener.local_addr().map_err(failed)?;
-        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), Inlet::new());
+        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), ConnectionSender::new());
         Ok(Self { listener, local_addr, options, tls, meter, inlet, from_inlet, tunnels: None })
     }
 
     /// Returns the inlet for connections that do not come through the port.
-    pub fn inlet(&self) -> Inlet {
+    pub fn inlet(&self) -> ConnectionSender {
         self.inlet.clone()
     }
 
@@ -275,7 +275,7 @@ pub(super) struct PresentedChain {
 /// A connection that has finished its handshake. It closes when the caller's certificate is revoked, and at the end of its
 /// lifetime.
 pub struct TlsConnection {
-    stream: Gathered<Guarded<TlsStream<Stream>>>,
+    stream: CoalescingStream<Guarded<TlsStream<Stream>>>,
     peer: PeerIdentity,
     end: Option<Pin<Box<Sleep>>>,
     _open: Arc<()>,
@@ -429,7 +429,7 @@ impl HandshakeContext {
         drop(share);
         self.counters.accepted.fetch_add(1, Ordering::Relaxed);
         self.tls.opened(&peer.proof);
-        let stream = Gathered::new(guarded);
+        let stream = CoalescingStream::new(guarded);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
         let end = self.lifetime.map(|lifetime| Box::pin(sleep(lifetime)));

@@ -12,15 +12,15 @@ const USED_MAX: usize = 4_096;
 
 /// The leases, invitations and pinned keys that the three ports of a node share.
 #[derive(Clone, Default, Debug)]
-pub struct Admissions(Arc<Mutex<Known>>);
+pub struct Admissions(Arc<Mutex<AdmissionState>>);
 
 #[derive(Default, Debug)]
-struct Known {
+struct AdmissionState {
     /// Serial numbers of certificates with a current lease. `None` while the rows are verified after a start: this node then only
     /// votes, and the node to which it forwards requests checks their certificates.
     valid: Option<BTreeSet<String>>,
     /// The leader, and the relay through which this node reaches it. Empty without a leader.
-    way_to_leader: Vec<u64>,
+    route_to_leader: Vec<u64>,
     used: BTreeMap<String, Arc<Leaf>>,
     invited: Vec<(Fingerprint, Instant)>,
     /// The keys of the locked servers for which this node is an unlock server.
@@ -42,7 +42,7 @@ impl Admissions {
         let lacks_lease = leaf.marks.leased && known.valid.as_ref().is_some_and(|valid| !valid.contains(&leaf.serial));
         if let Identity::Node { id, .. } = leaf.identity {
             // A node that is behind lacks the row of a newer member, and may need that member to catch up.
-            return !lacks_lease || known.way_to_leader.is_empty() || known.way_to_leader.contains(&id);
+            return !lacks_lease || known.route_to_leader.is_empty() || known.route_to_leader.contains(&id);
         }
         if !leaf.identity.is_node() && known.used.len() < USED_MAX && !known.used.contains_key(&leaf.serial) {
             known.used.insert(leaf.serial.clone(), Arc::clone(leaf));
@@ -62,8 +62,8 @@ impl Admissions {
         self.known().valid = Some(valid);
     }
 
-    pub fn set_way_to_leader(&self, nodes: Vec<u64>) {
-        self.known().way_to_leader = nodes;
+    pub fn set_route_to_leader(&self, nodes: Vec<u64>) {
+        self.known().route_to_leader = nodes;
     }
 
     /// Returns the certificates with which people and programs have called, and forgets those that `is_wanted` rejects.
@@ -94,7 +94,7 @@ impl Admissions {
         matches!(leaf.identity, Identity::NewNode { .. }) && self.known().locked.contains(leaf.key.as_bytes())
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn known(&self) -> MutexGuard<'_, AdmissionState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -72,7 +72,7 @@ impl Budget {
     /// # Errors
     /// The caller has too many streams, or the budget is exhausted.
     #[allow(clippy::result_large_err)]
-    pub fn meter_lasting(&self, caller: Caller, body: Body) -> Result<Body, Status> {
+    pub fn meter_long_lived(&self, caller: Caller, body: Body) -> Result<Body, Status> {
         let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
         streams.retain(|_, token| Arc::strong_count(token) > 1);
         let token = streams.entry(caller).or_default();
@@ -131,7 +131,7 @@ impl Drop for Charge {
 struct Framing {
     prefix: Vec<u8>,
     /// Bytes that the current message still lacks.
-    lacking: usize,
+    missing_bytes: usize,
     begun: usize,
 }
 
@@ -140,16 +140,16 @@ impl Framing {
     fn take(&mut self, mut data: &[u8]) -> usize {
         let mut longest = 0;
         loop {
-            let skipped = self.lacking.min(data.len());
-            self.lacking -= skipped;
+            let skipped = self.missing_bytes.min(data.len());
+            self.missing_bytes -= skipped;
             let rest = &data[skipped..];
             let (part, rest) = rest.split_at(rest.len().min(PREFIX_BYTES - self.prefix.len()));
             self.prefix.extend_from_slice(part);
             let [_, a, b, c, d] = self.prefix[..] else { return longest };
             self.prefix.clear();
-            self.lacking = usize::try_from(u32::from_be_bytes([a, b, c, d])).unwrap_or(usize::MAX);
+            self.missing_bytes = usize::try_from(u32::from_be_bytes([a, b, c, d])).unwrap_or(usize::MAX);
             self.begun = self.begun.saturating_add(1);
-            (longest, data) = (longest.max(self.lacking), rest);
+            (longest, data) = (longest.max(self.missing_bytes), rest);
         }
     }
 }
@@ -167,14 +167,15 @@ impl HttpBody for Metered {
 
     fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let Self { body, charge, framing, lasting } = self.get_mut();
-        if framing.lacking == 0 && charge.bytes > BASE_BYTES && lasting.is_some() {
+        if framing.missing_bytes == 0 && charge.bytes > BASE_BYTES && lasting.is_some() {
             charge.set(BASE_BYTES);
         }
         let frame = ready!(Pin::new(body).poll_frame(context));
         if let Some(Ok(frame)) = &frame
             && let Some(data) = frame.data_ref()
         {
-            let (begun, longest) = (framing.begun, framing.take(data));
+            let begun = framing.begun;
+            let longest = framing.take(data);
             // The decoder refuses an oversized message before it reserves memory, and that refusal is final, so nothing is
             // charged.
             if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.set(longest) {
@@ -214,7 +215,11 @@ mod tests {
         for size in 1..bytes.len() + 1 {
             let mut framing = Framing::default();
             let longest = bytes.chunks(size).map(|frame| framing.take(frame)).max();
-            assert_eq!((longest, framing.begun, framing.lacking), (Some(700), lengths.len(), 0), "frames of {size}");
+            assert_eq!(
+                (longest, framing.begun, framing.missing_bytes),
+                (Some(700), lengths.len(), 0),
+                "frames of {size}"
+            );
         }
     }
 
@@ -226,16 +231,16 @@ mod tests {
             let bytes = [0, 0, 0, 0, (seed >> 24) as u8 % 9, 0, 0, (seed >> 16) as u8];
             framing.take(&bytes[..(seed >> 8) as usize % 9]);
             assert!(framing.prefix.len() < PREFIX_BYTES);
-            framing.lacking %= 64;
+            framing.missing_bytes %= 64;
         }
     }
 
     #[test]
-    fn lasting_streams_are_counted_for_each_caller_until_they_end() {
+    fn long_lived_streams_count_against_their_caller_until_they_end() {
         let budget = Budget::new(BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB });
         let fill = |caller| {
             Vec::from_iter(std::iter::from_fn(|| {
-                budget.meter_lasting([caller; 16], Body::new(String::from("open"))).ok()
+                budget.meter_long_lived([caller; 16], Body::new(String::from("open"))).ok()
             }))
         };
         let held = [fill(1), fill(2), fill(1)];

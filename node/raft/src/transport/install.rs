@@ -112,7 +112,8 @@ impl TlsReloader {
             let key = request.key_pem().as_bytes();
             let refused = |error| InstallError::Certificate(ReloadError::Credentials(error));
             let credentials = Credentials::from_pem(certificate, key, &roots, now).map_err(refused)?;
-            let (new, current) = (credentials.leaf().clone(), self.client.credentials());
+            let new = credentials.leaf().clone();
+            let current = self.client.credentials();
             if new.identity != current.leaf().identity {
                 return Err(InstallError::Certificate(ReloadError::IdentityChanged));
             }
@@ -136,7 +137,8 @@ impl TlsReloader {
     pub fn install_roots(&self, roots: &[u8]) -> Result<(), InstallError> {
         self.change(Part::Credentials, || {
             let now = self.now();
-            let (certificate, key) = (read(&self.paths.certificate)?, zeroize::Zeroizing::new(read(&self.paths.key)?));
+            let certificate = read(&self.paths.certificate)?;
+            let key = zeroize::Zeroizing::new(read(&self.paths.key)?);
             let credentials = Credentials::from_pem(&certificate, &key, roots, now).map_err(InstallError::Roots)?;
             let prepared =
                 prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)

@@ -28,8 +28,8 @@ mod tunnels;
 mod tests;
 
 pub use acceptor::{
-    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, Incoming, Inlet, PeerIdentity, TlsConnection,
-    TunnelCall,
+    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, ConnectionSender, Incoming, PeerIdentity,
+    TlsConnection, TunnelCall,
 };
 pub use admissions::Admissions;
 pub use budget::{Budget, BudgetLimits};
@@ -42,7 +42,7 @@ pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
 pub use shares::{Share, Shares};
 pub use tls::{ServerTls, ServerTlsError};
-pub use tunnels::{Inlets, Map, Port as TunnelPort, Tunnels, Way, splice};
+pub use tunnels::{Port as TunnelPort, RouteKind, TunnelMap, TunnelTargets, Tunnels, splice};
 
 use plantao_domain::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

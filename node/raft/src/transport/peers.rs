@@ -4,7 +4,7 @@
 //! found.
 
 use super::ROUND_TRIP_MAX;
-use super::tunnels::{Tunnels, Way};
+use super::tunnels::{RouteKind, Tunnels};
 use plantao_client_core::transport::{
     ChannelError, ChannelOptions, ClientTls, ConnectError, ExpectedServer, Later, Target, channel_by, connect,
 };
@@ -79,16 +79,16 @@ struct Cached {
     generation: u64,
     /// Whether the ping timeout allows for a high-latency link. The longer timeout stays, because changing it costs a new
     /// connection.
-    is_patient: bool,
+    has_long_ping_timeout: bool,
     channel: Channel,
     /// The route of the channel's latest connection.
-    way: Arc<Mutex<Way>>,
+    way: Arc<Mutex<RouteKind>>,
     /// Values that callers store with the channel, such as open streaming calls.
     kept: Vec<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Cached {
-    fn way(&self) -> Way {
+    fn way(&self) -> RouteKind {
         *self.way.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -150,7 +150,7 @@ impl PeerChannels {
     /// Returns separate, direct-only channels with the same identity and routes, to probe an address without disturbing other
     /// calls.
     #[must_use]
-    pub fn apart(&self) -> Self {
+    pub fn direct_only(&self) -> Self {
         Self { routes: Arc::clone(&self.routes), ..Self::new(self.tunnels.tls().clone()) }
     }
 
@@ -171,7 +171,7 @@ impl PeerChannels {
 
     /// As `channel`, and also returns the channel's value of type `K`, such as a pool of open calls. The value is dropped with
     /// the channel; otherwise it would keep the connection, and its old certificate, alive.
-    pub fn channel_keeping<K: Default + Send + Sync + 'static>(
+    pub fn channel_with_state<K: Default + Send + Sync + 'static>(
         &self,
         node: u64,
         address: &str,
@@ -191,7 +191,7 @@ impl PeerChannels {
     /// [`ClientTls::is_refused_at`]. Always `false` for a node that is not reached directly, because the refusal would come from
     /// a router.
     pub async fn refuses(&self, node: u64, address: &str, time_max: Duration) -> bool {
-        if self.tunnels.way(node) != Way::Direct {
+        if self.tunnels.way(node) != RouteKind::Direct {
             return false;
         }
         let found = self.open.lock().unwrap_or_else(PoisonError::into_inner).found.get(&node).cloned();
@@ -200,7 +200,7 @@ impl PeerChannels {
     }
 
     /// Returns the route of the latest connection to `node` on this lane.
-    pub fn way(&self, node: u64, lane: Lane) -> Way {
+    pub fn way(&self, node: u64, lane: Lane) -> RouteKind {
         let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.get(&(node, lane)).map_or_else(|| self.tunnels.way(node), Cached::way)
     }
@@ -208,7 +208,7 @@ impl PeerChannels {
     /// The nodes to which some lane takes a detour, each with its address.
     pub fn detoured(&self) -> BTreeMap<u64, String> {
         let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        let detoured = open.channels.iter().filter(|(_, cached)| cached.way() != Way::Direct);
+        let detoured = open.channels.iter().filter(|(_, cached)| cached.way() != RouteKind::Direct);
         detoured.map(|((node, _), cached)| (*node, cached.address.clone())).collect()
     }
 
@@ -219,7 +219,7 @@ impl PeerChannels {
     }
 
     /// Closes the channels to `node` whose route is worse than `way`, once the calls on them have ended.
-    pub fn switch_to(&self, node: u64, way: Way) {
+    pub fn switch_to(&self, node: u64, way: RouteKind) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.retain(|(id, _), cached| *id != node || cached.way() <= way);
         self.tunnels.note(node, way);
@@ -232,23 +232,24 @@ impl PeerChannels {
         lane: Lane,
         give: impl FnOnce(&mut Cached) -> T,
     ) -> Result<T, ChannelError> {
-        let (generation, is_patient) =
-            (self.tunnels.tls().generation(), self.tunnels.round_trips().to(node) > PING_ROUND_TRIP_MAX);
+        let generation = self.tunnels.tls().generation();
+        let has_long_ping_timeout = self.tunnels.round_trips().to(node) > PING_ROUND_TRIP_MAX;
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let Open { channels: cached, found: places } = &mut *open;
         let address = self.routes.get(&node).or_else(|| places.get(&node)).map_or(address, String::as_str);
         if let Some(found) = cached.get_mut(&(node, lane))
             && found.generation == generation
             && found.address == address
-            && (found.is_patient || !is_patient)
+            && (found.has_long_ping_timeout || !has_long_ping_timeout)
         {
             return Ok(give(found));
         }
         // Drop outdated channels of all lanes, or a rarely used lane would keep presenting the old certificate.
         cached.retain(|_, cached| cached.generation == generation);
         let way = Arc::new(Mutex::new(self.tunnels.way(node)));
-        let channel = self.open_channel(node, address, lane.options_on(is_patient), Arc::clone(&way))?;
-        let mut entry = Cached { address: address.to_owned(), generation, is_patient, channel, way, kept: Vec::new() };
+        let channel = self.open_channel(node, address, lane.options_on(has_long_ping_timeout), Arc::clone(&way))?;
+        let mut entry =
+            Cached { address: address.to_owned(), generation, has_long_ping_timeout, channel, way, kept: Vec::new() };
         let given = give(&mut entry);
         cached.insert((node, lane), entry);
         Ok(given)
@@ -260,12 +261,16 @@ impl PeerChannels {
         node: u64,
         address: &str,
         options: ChannelOptions,
-        taken: Arc<Mutex<Way>>,
+        taken: Arc<Mutex<RouteKind>>,
     ) -> Result<Channel, ChannelError> {
-        let (tunnels, called, dialled) = (self.tunnels.clone(), address.to_owned(), options.clone());
+        let tunnels = self.tunnels.clone();
+        let called = address.to_owned();
+        let dialled = options.clone();
         let dial = move || -> Later<'static, _> {
-            let (tunnels, called, taken, options) =
-                (tunnels.clone(), called.clone(), Arc::clone(&taken), dialled.clone());
+            let tunnels = tunnels.clone();
+            let called = called.clone();
+            let taken = Arc::clone(&taken);
+            let options = dialled.clone();
             // Dial in a task. A channel only makes progress while a call waits, and on a high-latency link no call waits long
             // enough.
             let dialling = work::spawn(async move {

@@ -13,7 +13,7 @@ const NEVER_CHECKED: u64 = u64::MAX;
 
 impl PeerIdentity {
     /// Returns the certificate chain that the caller presented, in DER, with its own certificate first.
-    pub fn shown(&self) -> impl Iterator<Item = &[u8]> {
+    pub fn presented_chain(&self) -> impl Iterator<Item = &[u8]> {
         self.proof.chain.iter().map(AsRef::as_ref)
     }
 
@@ -22,7 +22,7 @@ impl PeerIdentity {
     ///
     /// # Errors
     /// The chain is empty, or its first certificate is not a Plantão certificate.
-    pub fn bring(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
+    pub fn relayed_caller(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
         let chain: Vec<_> = chain.into_iter().map(CertificateDer::from).collect();
         let none = CertificateDer::from(Vec::new());
         let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;

@@ -279,7 +279,7 @@ impl TlsReloader {
         match self.prepare() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_news(&mut memory.failure, &error) {
+                if is_new_failure(&mut memory.failure, &error) {
                     error!(error = %chain(error.as_ref()), "credentials not reloaded, the old ones stay in use");
                 }
                 self.status.send_modify(|status| {
@@ -315,7 +315,7 @@ impl TlsReloader {
         match self.take_list() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_news(&mut memory.list_failure, &error) {
+                if is_new_failure(&mut memory.list_failure, &error) {
                     error!(error = %chain(error.as_ref()), "the revocation list needs attention; what it said last holds");
                 }
                 self.status.send_modify(|status| {
@@ -409,7 +409,7 @@ fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
 }
 
 /// Records `error` in `last`, and returns whether it differs from the previous failure.
-fn is_news(last: &mut Option<String>, error: &ReloadError) -> bool {
+fn is_new_failure(last: &mut Option<String>, error: &ReloadError) -> bool {
     let text = format!("{error:?}");
     let news = last.as_ref() != Some(&text);
     *last = Some(text);

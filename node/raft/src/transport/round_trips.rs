@@ -18,7 +18,7 @@ struct PeerRoundTrips {
     own: Duration,
     latest: Duration,
     /// The longest round trip that the peer has measured to any node.
-    told: Duration,
+    reported: Duration,
 }
 
 /// The latest measurements by peer. Cheap to clone.
@@ -33,7 +33,7 @@ impl RoundTrips {
 
     /// Records the [`Self::longest_own_ms`] that `peer` reported.
     pub fn note_reported(&self, peer: u64, longest_ms: u32) {
-        self.change(peer, |trips| trips.told = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
+        self.change(peer, |trips| trips.reported = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
 
     /// The longest round trip that this node has measured itself.
@@ -55,11 +55,12 @@ impl RoundTrips {
 
     /// Returns the longest round trip between any two nodes, or zero if all links have low latency.
     pub fn longest(&self) -> Duration {
-        long(self.table().values().map(|(trips, _)| trips.own.max(trips.told)).max())
+        long(self.table().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
     }
 
     fn change(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
-        let (mut table, now) = (self.table(), Instant::now());
+        let mut table = self.table();
+        let now = Instant::now();
         table.retain(|_, (_, at)| now < *at + KEPT_FOR);
         if table.len() < plantao_domain::bounds::MEMBERS_MAX || table.contains_key(&peer) {
             let (trips, at) = table.entry(peer).or_insert((PeerRoundTrips::default(), now));

@@ -521,7 +521,7 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     let call = |lane| check(peers.channel(2, &address, lane).unwrap());
     call(Lane::Heartbeat).await.unwrap();
     let before = served.fingerprint();
-    let kept = |lane| Arc::downgrade(&peers.channel_keeping::<AtomicBool>(2, &address, lane).unwrap().1);
+    let kept = |lane| Arc::downgrade(&peers.channel_with_state::<AtomicBool>(2, &address, lane).unwrap().1);
     let (asked, idle) = (kept(Lane::Heartbeat), kept(Lane::Forward));
     assert!(asked.ptr_eq(&kept(Lane::Heartbeat)) && !asked.ptr_eq(&idle));
 

@@ -1,7 +1,7 @@
 //! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
 
 use crate::api::convert::status as status_of;
-use crate::survivor::{Outlook, QuorumRecoverer, Refusal, VoterProgress, Wanted};
+use crate::survivor::{Outlook, QuorumRecoverer, RecoveryRequest, Refusal, VoterProgress};
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -45,7 +45,7 @@ impl rpc::admin::QuorumService for QuorumServices {
     ) -> Result<Response<v1::RecoverQuorumResponse>, Status> {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let v1::RecoverQuorumRequest { node_id, cluster_name, reason, dry_run } = request.into_inner();
-        let wanted = Wanted { node: node_id, network: cluster_name, by: actor.id, reason, trial: dry_run };
+        let wanted = RecoveryRequest { node: node_id, network: cluster_name, by: actor.id, reason, trial: dry_run };
         let Outlook { incarnation, last_index, last_write_ms, voters } =
             self.survivors.recover(wanted).await.map_err(|refusal| refused(&refusal))?;
         Ok(Response::new(v1::RecoverQuorumResponse {

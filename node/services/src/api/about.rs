@@ -61,12 +61,12 @@ impl Condition {
 
 /// Publishes the serving status for gRPC health checks. Clones share their state.
 #[derive(Clone)]
-pub struct Serving {
+pub struct HealthPublisher {
     reporter: HealthReporter,
     stops: Arc<AtomicBool>,
 }
 
-impl Serving {
+impl HealthPublisher {
     /// `reporter` must belong to the health service that the port serves.
     pub fn new(reporter: HealthReporter) -> Self {
         Self { reporter, stops: Arc::default() }
@@ -148,7 +148,7 @@ mod tests {
     #[tokio::test]
     async fn health_is_per_service_and_excludes_those_that_need_a_missing_root_key() {
         let reporter = HealthReporter::new();
-        let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let (serving, health) = (HealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
         let (open, closed) = (ServingStatus::Serving as i32, ServingStatus::NotServing as i32);
         let told = async |condition| {
@@ -170,7 +170,7 @@ mod tests {
     #[tokio::test]
     async fn health_watch_reports_the_shutdown_and_then_ends() {
         let reporter = HealthReporter::new();
-        let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let (serving, health) = (HealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let mut stream = health.watch(about(ALL)).await.unwrap().into_inner();
         assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::Serving as i32);
         serving.stop().await;

@@ -1,6 +1,6 @@
 //! The public service for bookings.
 
-use super::{convert, refuse, writes};
+use super::{convert, to_status, writes};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -18,8 +18,8 @@ writes! {
         request: Request<v1::GetAppointmentRequest>,
     ) -> Result<Response<v1::GetAppointmentResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
-        let (row, document, service) = requests.appointment(&actor, id, request.get_ref().content).await.map_err(refuse)?;
+        let id = convert::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
+        let (row, document, service) = requests.appointment(&actor, id, request.get_ref().content).await.map_err(to_status)?;
         let appointment = Some(v1::Appointment { service, ..convert::appointment(&requests, id, &row, document) });
         let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetAppointmentResponse { as_of, appointment }))
@@ -31,11 +31,11 @@ writes! {
     ) -> Result<Response<v1::ListAppointmentsResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
-        let after = convert::agenda_cursor(&token).map_err(refuse)?;
-        let of = convert::agenda_of(message.of.as_ref()).map_err(refuse)?;
-        let interval = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
-        let (found, last) = requests.agenda(&actor, of, interval, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let after = convert::agenda_cursor(&token).map_err(to_status)?;
+        let of = convert::agenda_of(message.of.as_ref()).map_err(to_status)?;
+        let interval = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let (found, last) = requests.agenda(&actor, of, interval, after, size).await.map_err(to_status)?;
         let next_page_token = last.as_ref().map(convert::agenda_token).unwrap_or_default();
         let appointments = found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect();
         let as_of = convert::as_of(&reading, requests.node());
@@ -48,9 +48,9 @@ writes! {
     ) -> Result<Response<v1::ListBlocksResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
-        let days = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
-        let blocks = convert::blocks(self.0.list_blocks(&actor, unit, days).await.map_err(refuse)?);
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
+        let days = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let blocks = convert::blocks(self.0.list_blocks(&actor, unit, days).await.map_err(to_status)?);
         Ok(Response::new(v1::ListBlocksResponse { as_of: convert::as_of(&reading, self.0.node()), blocks }))
     }
 
@@ -59,8 +59,8 @@ writes! {
         request: Request<v1::FindFreeTimesRequest>,
     ) -> Result<Response<v1::FindFreeTimesResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let wish = convert::wish(request.get_ref()).map_err(refuse)?;
-        let found = requests.free_times(&actor, wish).await.map_err(refuse)?;
+        let wish = convert::wish(request.get_ref()).map_err(to_status)?;
+        let found = requests.free_times(&actor, wish).await.map_err(to_status)?;
         Ok(Response::new(convert::free_times(found, convert::as_of(&reading, requests.node()))))
     }
 
@@ -70,10 +70,10 @@ writes! {
     ) -> Result<Response<v1::ListBlockedBookingsResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
         let blocks = message.blocks.iter().map(|block| convert::block_parts(Some(block)).map(|(of, during, _)| (of, during)));
-        let blocks = blocks.collect::<Result<Vec<_>, _>>().map_err(refuse)?;
-        let (found, elsewhere) = requests.blocked_bookings(&actor, unit, &blocks).await.map_err(refuse)?;
+        let blocks = blocks.collect::<Result<Vec<_>, _>>().map_err(to_status)?;
+        let (found, elsewhere) = requests.blocked_bookings(&actor, unit, &blocks).await.map_err(to_status)?;
         Ok(Response::new(v1::ListBlockedBookingsResponse {
             as_of: convert::as_of(&reading, requests.node()),
             appointments: found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect(),
@@ -87,9 +87,9 @@ writes! {
     ) -> Result<Response<v1::OpenAgendaResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
-        let days = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
-        let open = requests.open_agenda(&actor, unit, days).await.map_err(refuse)?;
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
+        let days = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let open = requests.open_agenda(&actor, unit, days).await.map_err(to_status)?;
         Ok(Response::new(convert::days(&requests, open, convert::as_of(&reading, requests.node()))))
     }
 }

@@ -1,6 +1,6 @@
 //! The public service that lists and verifies the audit trail.
 
-use super::{PublicServices, convert, refuse};
+use super::{PublicServices, convert, to_status};
 use plantao_node_data::requests::TrailFilter;
 use plantao_node_data::requests::privacy::accesses::{PAGE_MAX, Question};
 use plantao_proto::public::v1;
@@ -14,15 +14,15 @@ impl rpc::public::AuditService for PublicServices {
     ) -> Result<Response<v1::ListEntriesResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let size = convert::page_size(message.page_size).map_err(refuse)?;
+        let size = convert::page_size(message.page_size).map_err(to_status)?;
         let filter = TrailFilter {
             patient: convert::optional(&message.patient_id, |t| convert::patient_id("patient_id", t))
-                .map_err(refuse)?,
-            by: convert::optional(&message.actor_id, |t| convert::actor_id("actor_id", t)).map_err(refuse)?,
-            module: convert::module_filter(message.module).map_err(refuse)?,
-            unit: convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?,
+                .map_err(to_status)?,
+            by: convert::optional(&message.actor_id, |t| convert::actor_id("actor_id", t)).map_err(to_status)?,
+            module: convert::module_filter(message.module).map_err(to_status)?,
+            unit: convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?,
         };
-        let page = self.0.trail(&actor, filter, message.from_sequence, size).await.map_err(refuse)?;
+        let page = self.0.trail(&actor, filter, message.from_sequence, size).await.map_err(to_status)?;
         Ok(Response::new(v1::ListEntriesResponse {
             as_of: convert::as_of(&reading, self.0.node()),
             entries: page.entries.iter().map(convert::audit_entry).collect(),
@@ -35,7 +35,7 @@ impl rpc::public::AuditService for PublicServices {
         request: Request<v1::VerifyTrailRequest>,
     ) -> Result<Response<v1::VerifyTrailResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let check = self.0.check_trail(&actor, reading.index).await.map_err(refuse)?;
+        let check = self.0.check_trail(&actor, reading.index).await.map_err(to_status)?;
         Ok(Response::new(v1::VerifyTrailResponse {
             as_of: convert::as_of(&reading, self.0.node()),
             entries: check.entries,
@@ -51,15 +51,15 @@ impl rpc::public::AuditService for PublicServices {
     ) -> Result<Response<v1::ListAccessesResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let v1::ListAccessesRequest { patient_id, since_ms, after_sequence, .. } = request.into_inner();
-        let patient = convert::patient_id("patient_id", &patient_id).map_err(refuse)?;
+        let patient = convert::patient_id("patient_id", &patient_id).map_err(to_status)?;
         let question =
-            Question { patient, since: convert::time("since_ms", since_ms).map_err(refuse)?, after_sequence };
-        let found = self.0.accesses(&actor, question).await.map_err(refuse)?;
+            Question { patient, since: convert::time("since_ms", since_ms).map_err(to_status)?, after_sequence };
+        let found = self.0.accesses(&actor, question).await.map_err(to_status)?;
         Ok(Response::new(v1::ListAccessesResponse {
             as_of: convert::as_of(&reading, self.0.node()),
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access).collect(),
-            gaps: convert::gaps(self.0.gaps_of_accesses(&actor, patient).map_err(refuse)?),
+            gaps: convert::gaps(self.0.gaps_of_accesses(&actor, patient).map_err(to_status)?),
         }))
     }
 }

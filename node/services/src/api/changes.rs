@@ -1,6 +1,6 @@
 //! The watch service. It streams the audit trail from a log index on, without gaps or duplicates.
 
-use super::{PublicServices, caller, convert, refuse};
+use super::{PublicServices, caller, convert, to_status};
 use futures_util::{Stream, StreamExt as _};
 use plantao_message::code;
 use plantao_node_base::work;
@@ -59,11 +59,11 @@ impl rpc::public::ChangeService for PublicServices {
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
         let who = caller(&request)?;
-        let actor = self.0.caller(&who).await.map_err(refuse)?;
+        let actor = self.0.caller(&who).await.map_err(to_status)?;
         let message = request.into_inner();
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
-        let modules = convert::module_filters(&message.modules).map_err(refuse)?;
-        self.0.may_follow(&actor, unit, &modules).await.map_err(refuse)?;
+        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
+        let modules = convert::module_filters(&message.modules).map_err(to_status)?;
+        self.0.may_follow(&actor, unit, &modules).await.map_err(to_status)?;
         let place = self.1.admit(*actor.id.as_bytes())?;
         let applied = self.0.consensus().progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
@@ -124,7 +124,7 @@ impl Watcher {
                     Ok(Some(changes)) => changes,
                     Ok(None) => break,
                     Err(error) => {
-                        drop(self.sender.send(Err(refuse(error))).await);
+                        drop(self.sender.send(Err(to_status(error))).await);
                         return;
                     }
                 };

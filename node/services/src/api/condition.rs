@@ -1,7 +1,7 @@
 //! The public service that reports whether this node can work, and how well the data is protected.
 
 use super::people::convert::may_see_protection;
-use super::{caller, refuse};
+use super::{caller, to_status};
 use crate::monitoring::links;
 use crate::monitoring::outages::Outages;
 use crate::monitoring::pages::Pages;
@@ -32,7 +32,7 @@ impl rpc::public::ConditionService for ConditionServices {
     ) -> Result<Response<v1::GetConditionResponse>, Status> {
         if let Some(pages) = self.pages.as_ref().filter(|_| !request.get_ref().page_address.is_empty()) {
             let page = caller(&request)?;
-            page.check_is_page().map_err(refuse)?;
+            page.check_is_page().map_err(to_status)?;
             pages.heard(&request.get_ref().page_address, &page.leaf.identity.to_string());
         }
         let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
@@ -40,8 +40,11 @@ impl rpc::public::ConditionService for ConditionServices {
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
         let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
-        let mut outdated =
-            follows.then(|| self.requests.changed_pages(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
+        let mut outdated = follows
+            .then(|| self.requests.changed_pages(after, index))
+            .transpose()
+            .map_err(to_status)?
+            .unwrap_or_default();
         outdated.hours.retain(|unit, _| outdated.units.insert(Some(*unit)));
         let changed_hours = outdated.hours.into_iter().map(|(unit, hours)| v1::ChangedHours {
             unit_id: unit.as_bytes().to_vec().into(),
@@ -49,13 +52,13 @@ impl rpc::public::ConditionService for ConditionServices {
         });
         let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
         let removed = !passed_on && self.todo.deadlines.locks.has_left();
-        let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
+        let mut outbox = super::outbox::condition(&self.requests).map_err(to_status)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
             outbox.cause = links::cause_of_outage(consensus, self.todo.collector.about().claims.mail().has_line());
         }
-        let access = super::people::convert::condition(self.requests.view()).map_err(refuse)?;
+        let access = super::people::convert::condition(self.requests.view()).map_err(to_status)?;
         Ok(Response::new(v1::GetConditionResponse {
             router_is_outside: access.router_is_outside,
             manager_waits: access.manager_waits,
@@ -88,10 +91,10 @@ impl rpc::public::ConditionService for ConditionServices {
             confirmed: condition.is_confirmed,
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
             unsealed: !removed && !self.requests.keyring().is_sealed(),
-            disks_full: consensus.disks_stop_writes().is_some(),
+            disks_full: consensus.low_disks_that_block_writes().is_some(),
             backup_disk: self.todo.protection.disk().get().into(),
             backup_progress: self.todo.protection.disk().progress(),
-            contact: self.requests.contact().map_err(refuse)?,
+            contact: self.requests.contact().map_err(to_status)?,
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
                 .collect(),
@@ -102,11 +105,11 @@ impl rpc::public::ConditionService for ConditionServices {
         &self,
         request: Request<v1::ReportAddressRequest>,
     ) -> Result<Response<v1::ReportAddressResponse>, Status> {
-        caller(&request)?.check_is_page().map_err(refuse)?;
+        caller(&request)?.check_is_page().map_err(to_status)?;
         let Some(pages) = &self.pages else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
         pages.note_address(request.into_inner());
         Ok(Response::new(v1::ReportAddressResponse {
-            claims: self.todo.collector.about().claims.own().map_err(refuse)?,
+            claims: self.todo.collector.about().claims.own().map_err(to_status)?,
         }))
     }
 
@@ -114,11 +117,11 @@ impl rpc::public::ConditionService for ConditionServices {
         &self,
         request: Request<v1::GetProtectionRequest>,
     ) -> Result<Response<v1::GetProtectionResponse>, Status> {
-        let actor = self.requests.caller(&caller(&request)?).await.map_err(refuse)?;
-        if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(refuse)?.role) {
-            return Err(refuse(Error::Denied));
+        let actor = self.requests.caller(&caller(&request)?).await.map_err(to_status)?;
+        if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+            return Err(to_status(Error::Denied));
         }
-        let report = self.todo.report(Reader::Owner, self.todo.protection.recent()).await.map_err(refuse)?;
-        Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(refuse)?))
+        let report = self.todo.report(Reader::Owner, self.todo.protection.recent()).await.map_err(to_status)?;
+        Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(to_status)?))
     }
 }

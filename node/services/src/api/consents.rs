@@ -1,6 +1,6 @@
 //! The public service for patients' consents.
 
-use super::{convert, refuse, writes};
+use super::{convert, to_status, writes};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -14,8 +14,8 @@ writes! {
         request: Request<v1::GetConsentRequest>,
     ) -> Result<Response<v1::GetConsentResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::consent_id("consent_id", &request.get_ref().consent_id).map_err(refuse)?;
-        let (row, document) = requests.consent(&actor, id).await.map_err(refuse)?;
+        let id = convert::consent_id("consent_id", &request.get_ref().consent_id).map_err(to_status)?;
+        let (row, document) = requests.consent(&actor, id).await.map_err(to_status)?;
         let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetConsentResponse { as_of, consent: Some(convert::consent(&requests, id, &row, document)) }))
     }
@@ -26,10 +26,10 @@ writes! {
     ) -> Result<Response<v1::ListConsentsResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
-        let after = convert::optional(&token, |t| convert::consent_id("page.token", t)).map_err(refuse)?;
-        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(refuse)?;
-        let found = requests.consents(&actor, patient, message.to_revoke, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let after = convert::optional(&token, |t| convert::consent_id("page.token", t)).map_err(to_status)?;
+        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
+        let found = requests.consents(&actor, patient, message.to_revoke, after, size).await.map_err(to_status)?;
         let next_page_token = convert::next(&found, size, |(id, _)| id.as_bytes().to_vec().into());
         let consents = found.iter().map(|(id, row)| convert::consent(&requests, *id, row, Vec::new())).collect();
         let as_of = convert::as_of(&reading, requests.node());

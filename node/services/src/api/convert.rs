@@ -127,12 +127,12 @@ pub(crate) fn modern_time(field: &'static str, millis: i64) -> Checked<ClusterTi
 }
 
 /// Parses a time soon after `now`. Accepts 1970 only if `now` is in 1970 too, as it is in simulations.
-pub(crate) fn coming_time(field: &'static str, millis: i64, now: ClusterTime) -> Checked<ClusterTime> {
+pub(crate) fn upcoming_time(field: &'static str, millis: i64, now: ClusterTime) -> Checked<ClusterTime> {
     if now.millis() < YEAR_1970.end { time(field, millis) } else { modern_time(field, millis) }
 }
 
 /// Like [`modern_time`], but accepts the first day of 1970, which other products write for an unknown start date.
-pub(crate) fn since_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+pub(crate) fn start_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     if (0..DAY_MS).contains(&millis) { time(field, millis) } else { modern_time(field, millis) }
 }
 
@@ -140,7 +140,7 @@ pub(crate) fn header(header: Option<&v1::RequestHeader>, now: ClusterTime) -> Ch
     let Some(header) = header else { return invalid("header", Phrase("request-missing")) };
     Ok(Header {
         request_id: request_id("header.request_id", &header.request_id)?,
-        not_after: coming_time("header.not_after_ms", header.not_after_ms, now)?,
+        not_after: upcoming_time("header.not_after_ms", header.not_after_ms, now)?,
     })
 }
 
@@ -191,7 +191,7 @@ pub(crate) fn next<T>(items: &[T], size: usize, token: impl Fn(&T) -> Bytes) -> 
 }
 
 /// Parses a page token: a position in a list that is sorted by time and id.
-pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
+pub(super) fn parse_page_token(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
     if token.is_empty() {
         return Ok(None);
     }
@@ -203,7 +203,7 @@ pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
     Ok(Some((ClusterTime::from_key(*time), id)))
 }
 
-pub(super) fn place_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
+pub(super) fn page_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
     let mut token = time.to_key().to_vec();
     token.extend_from_slice(id);
     token.into()
@@ -320,12 +320,12 @@ mod tests {
         let microseconds = told(modern_time("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
         assert!(microseconds.contains("milliseconds"), "{microseconds}");
         assert!(time("authored_ms", SECONDS).is_ok(), "a record may be of 1970");
-        assert!(since_time("valid_from_ms", 0).is_ok() && since_time("valid_from_ms", SECONDS).is_err());
+        assert!(start_time("valid_from_ms", 0).is_ok() && start_time("valid_from_ms", SECONDS).is_err());
     }
 
     #[test]
     fn deadline_in_seconds_is_reported_as_wrong_unit_not_as_expired() {
-        let at = |millis| coming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
+        let at = |millis| upcoming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
         assert!(at(MILLIS).is_err());
         assert!(at(SECONDS - 60_000).is_ok(), "a simulated network lives in 1970");
         assert!(at(-60_000).is_ok(), "and its clocks may be slow");

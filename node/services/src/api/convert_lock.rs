@@ -1,11 +1,11 @@
 //! The public service that lists locked servers, and blocks or allows their automatic unlocking.
 
 use super::people::convert::may_see_protection;
-use super::{caller, refuse};
+use super::{caller, to_status};
 use crate::lock::{EventKind, Locks, Survey, Verdict};
 use crate::monitoring::board::Fact;
 use crate::privacy::{exposure_ended_at, left_at};
-use plantao_domain::privacy::Holder;
+use plantao_domain::privacy::KeyHolder;
 use plantao_domain::{Actor, NodeId, Role, rows};
 use plantao_message::Phrase;
 use plantao_node_data::requests::{Caller, Error};
@@ -20,9 +20,9 @@ impl rpc::public::LockService for Locks {
         &self,
         request: Request<v1::ListLocksRequest>,
     ) -> Result<Response<v1::ListLocksResponse>, Status> {
-        actor_in(self, &caller(&request)?, may_see_protection).await.map_err(refuse)?;
+        actor_in(self, &caller(&request)?, may_see_protection).await.map_err(to_status)?;
         let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
-        Ok(Response::new(v1::ListLocksResponse { computers: list(self, stolen_ms).await.map_err(refuse)? }))
+        Ok(Response::new(v1::ListLocksResponse { computers: list(self, stolen_ms).await.map_err(to_status)? }))
     }
 
     async fn order_lock(
@@ -30,18 +30,18 @@ impl rpc::public::LockService for Locks {
         request: Request<v1::OrderLockRequest>,
     ) -> Result<Response<v1::OrderLockResponse>, Status> {
         let may_order = |role| matches!(role, Role::Manager | Role::Operator);
-        let actor = actor_in(self, &caller(&request)?, may_order).await.map_err(refuse)?;
+        let actor = actor_in(self, &caller(&request)?, may_order).await.map_err(to_status)?;
         let (unit, blocks) = (NodeId(request.get_ref().node_id), request.get_ref().block);
-        if state(self, unit).map_err(refuse)? == v1::LockState::NotLocked {
+        if state(self, unit).map_err(to_status)? == v1::LockState::NotLocked {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
         let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
-        let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| refuse(fault.into()))?;
+        let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
         if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_card_only) {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
         Ok(Response::new(v1::OrderLockResponse {
-            computer: Some(computer(self, unit, survey).map_err(refuse)?),
+            computer: Some(computer(self, unit, survey).map_err(to_status)?),
             is_logged,
         }))
     }
@@ -81,8 +81,8 @@ fn computer(locks: &Locks, unit: NodeId, survey: Option<Survey>) -> Result<v1::C
         closed_ms: crate::lock::closed_at(view, unit)?.map_or(0, |at| at.millis()),
         has_portable_router: Fact::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
-        is_destroyed: rows::destroyed_at(view, Holder::Node(unit))?.is_some()
-            && rows::stolen_at(view, Holder::Node(unit))?.is_none(),
+        is_destroyed: rows::destroyed_at(view, KeyHolder::Node(unit))?.is_some()
+            && rows::stolen_at(view, KeyHolder::Node(unit))?.is_none(),
         ..v1::ComputerLock::default()
     };
     let Some(Survey { orders, is_running, has_router, keepers, verdict, last_open_ms, events, .. }) = survey else {

@@ -1,6 +1,6 @@
 //! The public service for units, professionals and rooms.
 
-use super::{convert, refuse, writes};
+use super::{convert, to_status, writes};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -21,11 +21,11 @@ writes! {
         request: Request<v1::ListUnitsRequest>,
     ) -> Result<Response<v1::ListUnitsResponse>, Status> {
         let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
-        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(refuse)?;
-        let after = convert::optional(&token, |t| convert::unit_id("page.token", t)).map_err(refuse)?;
-        let found = self.0.units(&actor, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
+        let after = convert::optional(&token, |t| convert::unit_id("page.token", t)).map_err(to_status)?;
+        let found = self.0.units(&actor, after, size).await.map_err(to_status)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let zones = convert::zones(&**self.0.state(), found.iter().map(|(id, ..)| *id)).map_err(refuse)?;
+        let zones = convert::zones(&**self.0.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
         let as_of = convert::as_of(&reading, self.0.node());
         let units = found.into_iter().map(|(id, row, content)| convert::unit(id, &row, content)).collect();
         Ok(Response::new(v1::ListUnitsResponse { as_of, units, next_page_token, zones }))
@@ -37,10 +37,10 @@ writes! {
     ) -> Result<Response<v1::ListPractitionersResponse>, Status> {
         let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
-        let after = convert::optional(&token, |t| convert::practitioner_id("page.token", t)).map_err(refuse)?;
-        let found = self.0.practitioners(&actor, unit, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = convert::optional(&token, |t| convert::practitioner_id("page.token", t)).map_err(to_status)?;
+        let found = self.0.practitioners(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let practitioners = found.into_iter().map(convert::practitioner).collect();
         let as_of = convert::as_of(&reading, self.0.node());
@@ -53,10 +53,10 @@ writes! {
     ) -> Result<Response<v1::ListRoomsResponse>, Status> {
         let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
-        let after = convert::optional(&token, |t| convert::room_id("page.token", t)).map_err(refuse)?;
-        let found = self.0.rooms(&actor, unit, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = convert::optional(&token, |t| convert::room_id("page.token", t)).map_err(to_status)?;
+        let found = self.0.rooms(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let rooms = found.into_iter().map(convert::room).collect();
         let as_of = convert::as_of(&reading, self.0.node());

@@ -27,7 +27,7 @@ mod programs;
 mod records;
 mod repositories;
 
-pub use about::{Serving, add_reflection};
+pub use about::{HealthPublisher, add_reflection};
 pub use computers::ComputerServices;
 pub use condition::ConditionServices;
 pub use images::ImageServices;
@@ -37,8 +37,8 @@ pub use oversight::OversightServices;
 pub use repositories::RepositoryServices;
 
 use plantao_node_data::requests::Caller;
-use plantao_node_data::requests::people::caller::Named;
-use plantao_node_data::requests::{Asked, Error, Requests};
+use plantao_node_data::requests::people::caller::CallerCredential;
+use plantao_node_data::requests::{Error, ReadContext, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
 use tokio_util::sync::CancellationToken;
@@ -60,28 +60,37 @@ impl PublicServices {
     }
 
     /// Begins a read: identifies the caller, waits for the requested consistency, and returns the log position reached.
-    async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
+    async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<ReadContext, Status> {
         self.open(request, read).await.map(|(_, asked)| asked)
     }
 
     /// Like `begin`, but also returns the request layer to read from, which includes provisional work if the call opts in.
-    async fn open<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
+    async fn open<T>(
+        &self,
+        request: &Request<T>,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<(Requests, ReadContext), Status> {
         self.open_for(&caller(request)?, read).await
     }
 
     /// Like [`Self::begin`], but also accepts a program's token.
-    async fn begin_for_any<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
+    async fn begin_for_any<T>(
+        &self,
+        request: &Request<T>,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<ReadContext, Status> {
         self.open_for(&any_caller(request)?, read).await.map(|(_, asked)| asked)
     }
 
-    async fn open_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
-        let (requests, consistency) = (self.seeing(who, read), convert::consistency(read).map_err(refuse)?);
-        let asked = requests.begin(who, consistency).await.map_err(refuse)?;
+    async fn open_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Result<(Requests, ReadContext), Status> {
+        let requests = self.request_layer_for(who, read);
+        let consistency = convert::consistency(read).map_err(to_status)?;
+        let asked = requests.begin(who, consistency).await.map_err(to_status)?;
         Ok((requests, asked))
     }
 
     /// Chooses the request layer for a read. An explicitly linearizable read never sees provisional work.
-    fn seeing(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
+    fn request_layer_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
         let insists = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
         if insists { self.0.clone() } else { self.0.seeing(who) }
     }
@@ -91,15 +100,15 @@ impl PublicServices {
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
     let who = any_caller(request)?;
-    if matches!(who.person, Some(Named::Program(_))) { Err(refuse(Error::Denied)) } else { Ok(who) }
+    if matches!(who.person, Some(CallerCredential::Program(_))) { Err(to_status(Error::Denied)) } else { Ok(who) }
 }
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn any_caller<T>(request: &Request<T>) -> Result<Caller, Status> {
-    people::convert::caller(peer_identity(request)?, request.metadata()).map_err(refuse)
+    people::convert::caller(peer_identity(request)?, request.metadata()).map_err(to_status)
 }
 
-fn refuse(error: Error) -> Status {
+fn to_status(error: Error) -> Status {
     if matches!(
         error,
         Error::State(_) | Error::Damaged | Error::Journal(plantao_node_store::journal::NoteError::Broken)
@@ -121,13 +130,13 @@ macro_rules! writes {
                 let who = crate::api::any_caller(&request)?;
                 let message = request.into_inner();
                 let header = convert::header(message.header.as_ref(), self.0.clock().now());
-                let header = header.map_err(crate::api::refuse)?;
-                let draft = $draft(&message).map_err(crate::api::refuse)?;
+                let header = header.map_err(crate::api::to_status)?;
+                let draft = $draft(&message).map_err(crate::api::to_status)?;
                 let (canonical, slot) = (prost::Message::encode_to_vec(&message), draft.slot());
-                let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
+                let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::to_status)?;
                 let is_kept = if convert::is_unchanged(&written) {
                     // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
-                    let draft = $draft(&message).map_err(crate::api::refuse)?;
+                    let draft = $draft(&message).map_err(crate::api::to_status)?;
                     self.0.is_kept(written.index, &draft).await
                 } else {
                     None

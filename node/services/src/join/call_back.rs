@@ -29,7 +29,7 @@ pub(super) const WORD_BYTES: usize = 32;
 
 /// What the member found at the new node's address.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Found {
+pub enum CallbackResult {
     /// The member reached this node.
     Us,
     /// The member cannot resolve the host name. The name may appear only once the node runs, as a container's does.
@@ -48,8 +48,8 @@ pub async fn ask(
     target: &Target,
     token: &str,
     entropy: &dyn Entropy,
-) -> Found {
-    let unknown = |why: String| Found::Unknown { why };
+) -> CallbackResult {
+    let unknown = |why: String| CallbackResult::Unknown { why };
     let listener = match Network::System.listen(listen).await {
         Ok(listener) => listener,
         Err(error) => return unknown(format!("listen.peer {listen} cannot be opened now: {error}")),
@@ -80,9 +80,9 @@ pub async fn ask(
     };
     match answer {
         Ok(Ok(answer)) => match answer {
-            CallBackResponse { reached: true, .. } => Found::Us,
-            CallBackResponse { unknown_name: true, reason, .. } => Found::NoName { why: reason },
-            CallBackResponse { reason, .. } => Found::NotUs { why: reason },
+            CallBackResponse { reached: true, .. } => CallbackResult::Us,
+            CallBackResponse { unknown_name: true, reason, .. } => CallbackResult::NoName { why: reason },
+            CallBackResponse { reason, .. } => CallbackResult::NotUs { why: reason },
         },
         Ok(Err(status)) => unknown(status.message().to_owned()),
         Err(_) => unknown(format!("no answer from {peer} within {ASK_TIME_MAX:?}")),

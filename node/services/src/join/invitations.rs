@@ -16,7 +16,7 @@ use plantao_client_core::pki::applicant_of;
 use plantao_client_core::transport::{Fingerprint, Network};
 use plantao_message::Phrase;
 use plantao_node_base::config::address;
-use plantao_node_raft::transport::{Inlet, TlsReloader};
+use plantao_node_raft::transport::{ConnectionSender, TlsReloader};
 use plantao_proto::admin::v1::{Applicant, InviteRequest, InviteResponse};
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest, JoinResponse};
 use plantao_proto::refusal::worded_status;
@@ -39,7 +39,7 @@ const APPLICATION_BYTES_MAX: usize = 16 << 10;
 pub struct Invitations {
     tls: Arc<TlsReloader>,
     /// The IP network over which this node calls new servers, and the peer port that then serves those connections.
-    calls: Option<(Network, Inlet)>,
+    calls: Option<(Network, ConnectionSender)>,
     open: Arc<Mutex<BTreeMap<Vec<u8>, Open>>>,
 }
 
@@ -66,7 +66,7 @@ impl Invitations {
 
     /// Enables calls to new servers that cannot call this node. `peer_port` serves those connections.
     #[must_use]
-    pub fn calling(self, network: Network, peer_port: Inlet) -> Self {
+    pub fn calling(self, network: Network, peer_port: ConnectionSender) -> Self {
         Self { calls: Some((network, peer_port)), ..self }
     }
 

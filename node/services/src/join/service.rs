@@ -7,7 +7,7 @@ use plantao_client_core::identity::{Identity, Slug};
 use plantao_message::Phrase;
 use plantao_node_data::requests::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::admin::v1 as admin;
@@ -21,7 +21,7 @@ use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
 pub struct JoinServer {
-    gate: Gate,
+    gate: PeerAuthorizer,
     requests: Requests,
     forwarder: Forwarder,
     node: Arc<NodeIdentity>,
@@ -41,7 +41,7 @@ impl JoinServer {
         let seen = self.requests.consensus().status();
         let namesakes = seen.members.iter().filter(|member| member.member.name == message.name);
         for member in namesakes.filter(|member| Some(member.id) != replaced) {
-            if self.forwarder.answers(member.id).await {
+            if self.forwarder.is_responding(member.id).await {
                 return Err(convert::name_in_use(&message.name, member.id));
             }
         }
@@ -49,7 +49,7 @@ impl JoinServer {
     }
 
     pub fn new(
-        gate: Gate,
+        gate: PeerAuthorizer,
         requests: Requests,
         forwarder: Forwarder,
         node: Arc<NodeIdentity>,

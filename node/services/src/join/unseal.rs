@@ -3,9 +3,9 @@
 use crate::keys::Fetch;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_data::requests::Requests;
-use plantao_node_raft::consensus::Affiliation;
+use plantao_node_raft::consensus::ClusterIdentity;
 use plantao_node_raft::transport::{Lane, PeerChannels};
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{Keyring, PassphraseCost, RootKey, Slot, SlotFile, SlotSecret};
 use plantao_proto::peer::v1::FetchRootKeyRequest;
 use plantao_proto::rpc;
@@ -22,14 +22,14 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct RootKeyPeers {
     pub requests: Requests,
-    pub us: Affiliation,
+    pub us: ClusterIdentity,
     pub channels: PeerChannels,
 }
 
 /// The parameters for storing the root key once it arrives.
 pub struct Unseal {
     /// Identifies the owner of the key slot.
-    pub place: SlotPlace,
+    pub place: SlotOwner,
     /// The file to which the slot is written.
     pub slot: SlotFile,
     /// The secret that wraps the root key.
@@ -48,7 +48,7 @@ impl Unseal {
 
 /// Asks the members for the root key until one sends it, stores it in the slot, and unlocks the keyring. Also returns if the
 /// request is permanently refused.
-pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerChannels, keep: Unseal) {
+pub async fn fetch_root_key(requests: Requests, us: ClusterIdentity, channels: PeerChannels, keep: Unseal) {
     RootKeyPeers { requests, us, channels }.unseal(keep).await;
 }
 

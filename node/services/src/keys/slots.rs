@@ -3,7 +3,7 @@
 
 use plantao_domain::{ClusterId, KeyId, NodeId};
 use plantao_node_base::entropy::SharedEntropy;
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{Keyring, PassphraseCost, RootKey, Slot, SlotFile, SlotSecret};
 use plantao_node_store::storage::state::StateStore;
 use std::path::Path;
@@ -83,7 +83,7 @@ impl RootSlots {
 
     fn write(&self, file: &SlotFile, root: &RootKey) -> anyhow::Result<()> {
         let serial = file.load().map_or(0, |loaded| loaded.slot.place().serial).saturating_add(1);
-        let place = SlotPlace { cluster: self.cluster, node: self.node, serial };
+        let place = SlotOwner { cluster: self.cluster, node: self.node, serial };
         Ok(file.store(&Slot::seal_root(root, place, &self.secret, self.cost, &*self.entropy)?)?)
     }
 }

@@ -60,7 +60,7 @@ pub async fn stand(
     if !status.member(status.node).is_some_and(|member| member.voter) {
         return Err(TransferError::NotVoter { node: status.node }.into());
     }
-    if consensus.wishes().drained.contains(&status.node) {
+    if consensus.leader_preference().drained.contains(&status.node) {
         return Err(Error::Rejected(Rejection::Drained { node: requests.node() }));
     }
     let lease = consensus.timers().election_max();
@@ -72,7 +72,7 @@ pub async fn stand(
     forced.set(actor, reason);
     let begun = Instant::now();
     let mut tried = begun;
-    consensus.stand().await?;
+    consensus.start_election().await?;
     loop {
         let now = consensus.status();
         if now.leads() {
@@ -85,7 +85,7 @@ pub async fn stand(
         // Retry, because the other voters may have heard the old leader a moment longer than this node did.
         if tried.elapsed() >= lease {
             tried = Instant::now();
-            consensus.stand().await?;
+            consensus.start_election().await?;
         }
         sleep(LOOK_EVERY).await;
     }

@@ -43,7 +43,7 @@ async fn failback_target(requests: &Requests, deadline: Instant) -> Result<u64, 
     let consensus = requests.consensus();
     let status = consensus.status();
     let keyed = |id: u64| status.member(id).is_some_and(|member| member.member.keyed);
-    match consensus.wishes().preferred {
+    match consensus.leader_preference().preferred {
         Some(preferred) => Ok(preferred),
         None if status.leads() && keyed(status.node) => Ok(status.node),
         None => Ok(consensus.successor(deadline).await?),

@@ -39,49 +39,54 @@ impl ForcedElection {
 /// Records each term that this node leads, while the node runs. `tenures` must have been subscribed since Raft started.
 pub async fn note_tenures(requests: Requests, identity: Identity, forced: ForcedElection, mut tenures: Tenures) {
     while let Some(tenure) = tenures.next().await {
-        let mut told = leadership(NodeId(requests.consensus().node()), &tenure);
+        let mut change = leadership(NodeId(requests.consensus().node()), &tenure);
         if let Some((actor, reason)) = forced.take().filter(|_| !tenure.handed_over) {
-            (told.kind, told.cause) = (LeadKind::Forced, LeadCause::Failover);
-            announce(&requests, actor, &told, reason).await;
+            (change.kind, change.cause) = (LeadKind::Forced, LeadCause::Failover);
+            audit_forced_election(&requests, actor, &change, reason).await;
         }
         info!(
-            term = told.term,
-            from = told.from.map_or(0, |node| node.0),
-            cause = ?told.cause,
-            detected_ms = told.detected_ms,
-            gap_ms = told.gap_ms,
+            term = change.term,
+            from = change.from.map_or(0, |node| node.0),
+            cause = ?change.cause,
+            detected_ms = change.detected_ms,
+            gap_ms = change.gap_ms,
             "this node leads"
         );
-        note(&requests, &identity, told).await;
+        propose_change(&requests, &identity, change).await;
     }
 }
 
 /// Records who forced the election in the audit trail. This comes afterwards, because nothing can be written without a leader.
-async fn announce(requests: &Requests, actor: Actor, told: &Leadership, reason: String) {
-    let command =
-        Command::BeginHandover { to: told.to, term: told.term.saturating_sub(1), cause: LeadCause::Failover, reason };
+async fn audit_forced_election(requests: &Requests, actor: Actor, change: &Leadership, reason: String) {
+    let command = Command::BeginHandover {
+        to: change.to,
+        term: change.term.saturating_sub(1),
+        cause: LeadCause::Failover,
+        reason,
+    };
     match requests.propose_once(actor, command).await.map(|written| written.outcome) {
         Ok(Outcome::Rejected(rejection)) => {
-            warn!(term = told.term, %rejection, "a failover has no reason in the trail")
+            warn!(term = change.term, %rejection, "a failover has no reason in the trail")
         }
         Ok(_) => {}
-        Err(error) => warn!(term = told.term, %error, "a failover has no reason in the trail"),
+        Err(error) => warn!(term = change.term, %error, "a failover has no reason in the trail"),
     }
 }
 
 /// Proposes the change of leader, with retries. The entry describes the past, so a later leader can accept it too.
-async fn note(requests: &Requests, identity: &Identity, told: Leadership) {
+async fn propose_change(requests: &Requests, identity: &Identity, change: Leadership) {
     for _ in 0..TRIES_MAX {
-        match propose_as_node(requests, identity, Command::NoteLeadership(told)).await.map(|written| written.outcome) {
+        match propose_as_node(requests, identity, Command::NoteLeadership(change)).await.map(|written| written.outcome)
+        {
             Ok(Outcome::Rejected(rejection)) => {
-                warn!(term = told.term, %rejection, "the change of leader is not in the history");
+                warn!(term = change.term, %rejection, "the change of leader is not in the history");
                 return;
             }
             Ok(_) => return,
             Err(_) => sleep(RETRY_AFTER).await,
         }
     }
-    warn!(term = told.term, "the change of leader is not in the history: no leader took it");
+    warn!(term = change.term, "the change of leader is not in the history: no leader took it");
 }
 
 fn leadership(node: NodeId, tenure: &Tenure) -> Leadership {
@@ -121,9 +126,12 @@ mod tests {
             (Tenure { from: None, ..tenure }, (LeadKind::Automatic, LeadCause::Start)),
         ];
         for (tenure, expected) in kinds {
-            let told = leadership(NodeId(1), &tenure);
-            assert_eq!((told.kind, told.cause), expected);
-            assert_eq!((told.term, told.to, told.detected_ms, told.gap_ms), (7, NodeId(1), Some(1_600), Some(2_900)));
+            let change = leadership(NodeId(1), &tenure);
+            assert_eq!((change.kind, change.cause), expected);
+            assert_eq!(
+                (change.term, change.to, change.detected_ms, change.gap_ms),
+                (7, NodeId(1), Some(1_600), Some(2_900))
+            );
         }
     }
 }

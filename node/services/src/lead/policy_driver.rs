@@ -107,7 +107,7 @@ impl HandoverDriver for LeadPolicyDriver {
         consensus.set_leader_preference(wishes(&policy, now));
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // A sole voter ignores the pause, because no other node could take leadership or give it back.
-        consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());
+        consensus.set_elections(!paused || voters <= 1 || consensus.is_leadership_vacant());
         HandoverPlan {
             scheduled: policy
                 .schedule

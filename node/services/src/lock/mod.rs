@@ -34,8 +34,8 @@ use plantao_client_core::time::unix_ms;
 use plantao_domain::notices::Notice;
 use plantao_domain::{NodeId, View, ViewFault, lock, rows};
 use plantao_node_data::requests::Requests;
-use plantao_node_raft::consensus::Affiliation;
-use plantao_node_raft::peer::Gate;
+use plantao_node_raft::consensus::ClusterIdentity;
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, system_time};
 use plantao_node_store::chunks::zone::Zone;
 use plantao_node_store::crypto::StorageSeal;
@@ -52,8 +52,8 @@ pub type Secret = [u8; 32];
 pub struct Parts {
     pub requests: Requests,
     pub outages: Outages,
-    pub us: Affiliation,
-    pub gate: Gate,
+    pub us: ClusterIdentity,
+    pub gate: PeerAuthorizer,
     pub pages: Pages,
     pub channels: PeerChannels,
     pub tls: Arc<TlsReloader>,

@@ -3,7 +3,7 @@
 
 use super::plan::{DesiredMembership, Wait, answers, has_quorum, ready};
 use plantao_client_core::topology::{Need, Topology, crowded_site};
-use plantao_domain::layout::{MemberChange, Standing};
+use plantao_domain::layout::{DesiredRole, MemberChange};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Rejection, ViewFault};
 use plantao_message::{Phrase, Text, code, text};
@@ -110,8 +110,8 @@ pub(super) fn judge(
     let change_of = |id: u64| changes.iter().rfind(|change| change.node.0 == id).map(|change| change.to);
     let (mut had, mut voters) = (BTreeSet::new(), BTreeSet::new());
     for (id, want) in wanted {
-        had.extend((want.standing == Standing::Voter).then_some(*id));
-        voters.extend((change_of(*id).unwrap_or(want.standing) == Standing::Voter).then_some(*id));
+        had.extend((want.standing == DesiredRole::Voter).then_some(*id));
+        voters.extend((change_of(*id).unwrap_or(want.standing) == DesiredRole::Voter).then_some(*id));
     }
     if had != voters && !has_quorum(status, &voters) {
         let answering = voters.iter().filter(|id| answers(status, **id)).count();
@@ -128,7 +128,7 @@ pub(super) fn judge(
         return Err(Refusal::NoSuccessor { node: status.node });
     }
 
-    let removes = changes.iter().any(|change| change.to == Standing::Removed) && !planted(Bug::FilesNotAsked);
+    let removes = changes.iter().any(|change| change.to == DesiredRole::Removed) && !planted(Bug::FilesNotAsked);
     let awaited_files = match haste {
         RemovalUrgency::AfterCopying if removes => reliance.unsafe_files,
         RemovalUrgency::AtOnce if removes && reliance.lost_files > 0 => {

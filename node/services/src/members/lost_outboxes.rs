@@ -9,7 +9,7 @@
 use crate::monitoring::links;
 use crate::monitoring::outages::earlier;
 use plantao_client_core::identity::Identity;
-use plantao_domain::rows::{self, Standing};
+use plantao_domain::rows::{self, DesiredRole};
 use plantao_domain::upgrade::{LEVEL_5, reached_at};
 use plantao_domain::{ClusterTime, Interval, NodeId, View};
 use plantao_node_data::requests::outbox::PROVISIONAL_SPAN_MAX;
@@ -134,7 +134,7 @@ impl LostOutboxes {
 
 /// Returns how `node` left, or `None` if it still belongs to the cluster.
 fn departure(view: &dyn View, node: NodeId) -> Result<Option<Departure>, Error> {
-    if let Some(row) = rows::standing(view, node)?.filter(|row| row.standing == Standing::Removed) {
+    if let Some(row) = rows::desired_role(view, node)?.filter(|row| row.standing == DesiredRole::Removed) {
         return Ok(Some(Departure::Removed(row.changed_at)));
     }
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();

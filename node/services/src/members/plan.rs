@@ -14,7 +14,7 @@
 
 use super::departures::Departure;
 use super::judge::{Files, Refusal, judge};
-use plantao_domain::layout::{MemberChange, ReleaseMember, Standing};
+use plantao_domain::layout::{DesiredRole, MemberChange, ReleaseMember};
 use plantao_domain::lead::LeadPolicy;
 use plantao_domain::{ActorId, ClusterTime, NodeId, View, ViewFault, layout, rows};
 use plantao_node_raft::consensus::membership::LAG_MAX;
@@ -30,14 +30,14 @@ const ANSWERS: Duration = Duration::from_secs(2);
 /// The desired state of one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct DesiredMember {
-    pub(super) standing: Standing,
+    pub(super) standing: DesiredRole,
     pub(super) replaces: Option<u64>,
     pub(super) member: Member,
     pub(super) site: String,
     /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
     pub(super) is_by_operator: bool,
     /// The role that this node gets once its replacement has caught up.
-    pub(super) exit: Standing,
+    pub(super) exit: DesiredRole,
     /// The latest count of the node's files, if the node is leaving.
     pub(super) departure: Option<Departure>,
 }
@@ -51,18 +51,18 @@ pub(super) fn wanted(
     actor_of: impl Fn(NodeId) -> ActorId,
     departure_of: impl Fn(NodeId) -> Option<Departure>,
 ) -> Result<DesiredMembership, ViewFault> {
-    let (standings, exit) = (layout::standings(view)?, layout::exit(view)?);
+    let (standings, exit) = (layout::standings(view)?, layout::departure_role(view)?);
     let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
         let Some(&standing) = standings.get(&id) else { continue };
-        let (decided, about) = (rows::standing(view, id)?, row.description);
+        let (decided, about) = (rows::desired_role(view, id)?, row.description);
         let is_by_node = |by: ActorId| standings.keys().any(|node| actor_of(*node) == by);
         let desired = DesiredMember {
             standing,
             replaces: decided.as_ref().and_then(|row| row.replaces).map(|node| node.0),
             member: Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed },
             site: about.site,
-            is_by_operator: standing == Standing::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
+            is_by_operator: standing == DesiredRole::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
             exit,
             departure: departure_of(id),
         };
@@ -133,7 +133,7 @@ pub enum Wait {
 pub struct Pending {
     pub node: u64,
     /// The role that the node is to get.
-    pub to: Standing,
+    pub to: DesiredRole,
     pub wait: Wait,
 }
 
@@ -147,7 +147,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    fn add(&mut self, node: u64, to: Standing, wait: Wait, step: Option<Step>) {
+    fn add(&mut self, node: u64, to: DesiredRole, wait: Wait, step: Option<Step>) {
         let wait = if wait == Wait::Next && self.next.is_some() { Wait::Later } else { wait };
         if wait == Wait::Next {
             self.next = step;
@@ -206,7 +206,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
     let mut plan = Plan::default();
     leader_without_vote(wanted, status, &mut plan);
     for (id, want) in wanted {
-        if want.standing != Standing::Removed && status.member(*id).is_none() {
+        if want.standing != DesiredRole::Removed && status.member(*id).is_none() {
             let step = Step::Add { node: *id, member: want.member.clone() };
             plan.add(*id, want.standing, Wait::Next, Some(step));
         }
@@ -214,8 +214,8 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
     succession(wanted, status, &mut plan);
     votes(wanted, status, &mut plan);
     for member in status.members.iter().filter(|member| !member.voter && member.id != status.node) {
-        if wanted.get(&member.id).is_some_and(|want| want.standing == Standing::Removed) {
-            plan.add(member.id, Standing::Removed, Wait::Next, Some(Step::Remove { node: member.id }));
+        if wanted.get(&member.id).is_some_and(|want| want.standing == DesiredRole::Removed) {
+            plan.add(member.id, DesiredRole::Removed, Wait::Next, Some(Step::Remove { node: member.id }));
         }
     }
     departures(wanted, status, &mut plan);
@@ -224,7 +224,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
         && let Some((old, new)) = moved_vote(wanted, status, stand_in)
     {
         let step = Step::Succeed { old, new, keep_old: true };
-        plan.add(new, Standing::Voter, Wait::Next, Some(step));
+        plan.add(new, DesiredRole::Voter, Wait::Next, Some(step));
     }
     if status.changing {
         plan.next = None;
@@ -234,7 +234,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
 
 /// Plans a handover if the leader is no voter. A node can be elected before its demotion commits, and then leads forever.
 fn leader_without_vote(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
-    let Some(want) = wanted.get(&status.node).filter(|want| want.standing != Standing::Voter) else { return };
+    let Some(want) = wanted.get(&status.node).filter(|want| want.standing != DesiredRole::Voter) else { return };
     if status.member(status.node).is_some_and(|member| !member.voter) {
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
         let (wait, step) = hand_over(status, voters);
@@ -250,8 +250,8 @@ fn hand_over(status: &Status, voters: impl Iterator<Item = u64>) -> (Wait, Optio
 /// Plans the steps for nodes that joined to replace others.
 fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (new, want) in wanted {
-        let Some(old) = want.replaces.filter(|_| want.standing == Standing::Learner) else { continue };
-        let stays = |old: &&DesiredMember| matches!(old.standing, Standing::Voter | Standing::Learner);
+        let Some(old) = want.replaces.filter(|_| want.standing == DesiredRole::Learner) else { continue };
+        let stays = |old: &&DesiredMember| matches!(old.standing, DesiredRole::Voter | DesiredRole::Learner);
         let Some(of_old) = wanted.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
         let wait = match ready(status, *new) {
             Wait::Next => wait_for(wanted, status, &[change(*new, of_old.standing), change(old, of_old.exit)]),
@@ -264,20 +264,20 @@ fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
 /// Plans the removal of leaving nodes that have already given up their votes.
 fn departures(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (id, want) in wanted {
-        if want.standing == Standing::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
+        if want.standing == DesiredRole::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
             let step = want.departure.map(|departure| Step::Release(departure.release));
-            plan.add(*id, Standing::Removed, wait_for(wanted, status, &[change(*id, Standing::Removed)]), step);
+            plan.add(*id, DesiredRole::Removed, wait_for(wanted, status, &[change(*id, DesiredRole::Removed)]), step);
         }
     }
 }
 
-const fn change(node: u64, to: Standing) -> MemberChange {
+const fn change(node: u64, to: DesiredRole) -> MemberChange {
     MemberChange { node: NodeId(node), to }
 }
 
 /// Returns what a change that the leader itself starts must wait for.
 fn wait_for(wanted: &DesiredMembership, status: &Status, changes: &[MemberChange]) -> Wait {
-    let removed = changes.iter().find(|change| change.to == Standing::Removed);
+    let removed = changes.iter().find(|change| change.to == DesiredRole::Removed);
     let files = removed.map_or(Some(Files::default()), |change| Some(wanted.get(&change.node.0)?.departure?.files));
     match files.map(|files| judge(wanted, status, changes, files)) {
         Some(Ok(verdict)) if verdict.awaited_files == 0 => Wait::Next,
@@ -292,7 +292,7 @@ fn wait_for(wanted: &DesiredMembership, status: &Status, changes: &[MemberChange
 
 fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     // A member without a row keeps its role, because this node's rows may be a moment behind.
-    let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.standing == Standing::Voter);
+    let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.standing == DesiredRole::Voter);
     let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let come = status.members.iter().filter(|member| !member.voter && to_vote(member) == Some(true));
     let come: Vec<u64> = come.map(|member| member.id).collect();
@@ -300,11 +300,11 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     let mut go: Vec<u64> = go.map(|member| member.id).collect();
     // Demote the leader last, and silent voters first.
     go.sort_by_key(|id| (*id == status.node, answers(status, *id), *id));
-    let standing = |id: &u64| wanted.get(id).map_or(Standing::Learner, |want| want.standing);
+    let standing = |id: &u64| wanted.get(id).map_or(DesiredRole::Learner, |want| want.standing);
     let comes = come.iter().find(|id| ready(status, **id) == Wait::Next).copied();
     let goes = go.first().copied();
     let after: BTreeSet<u64> = voters.iter().copied().filter(|id| Some(*id) != goes).chain(comes).collect();
-    let decided = wanted.values().filter(|want| want.standing == Standing::Voter).count();
+    let decided = wanted.values().filter(|want| want.standing == DesiredRole::Voter).count();
     let (wait, step) = match (comes, goes) {
         (None, None) => (Wait::Later, None),
         _ if !has_quorum(status, &after) => (Wait::Unsafe, None),
@@ -320,11 +320,11 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
         match (comes == Some(*id), ready(status, *id)) {
             (true, _) if wait == Wait::Next && goes.is_some() => {
                 // The step itself is added with the demoted voter, which is the other half of the same swap.
-                plan.pending.push(Pending { node: *id, to: Standing::Voter, wait });
+                plan.pending.push(Pending { node: *id, to: DesiredRole::Voter, wait });
             }
-            (true, _) => plan.add(*id, Standing::Voter, wait, step.take()),
-            (false, Wait::Next) => plan.add(*id, Standing::Voter, Wait::Later, None),
-            (false, waits) => plan.add(*id, Standing::Voter, waits, None),
+            (true, _) => plan.add(*id, DesiredRole::Voter, wait, step.take()),
+            (false, Wait::Next) => plan.add(*id, DesiredRole::Voter, Wait::Later, None),
+            (false, waits) => plan.add(*id, DesiredRole::Voter, waits, None),
         }
     }
     for id in &go {
@@ -348,11 +348,11 @@ fn moved_vote(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoter
         // One off-site vote is enough. More would let the cluster commit without the units.
         let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
         for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
-            let is_free = want.standing == Standing::Learner && ready(status, *new) == Wait::Next;
+            let is_free = want.standing == DesiredRole::Learner && ready(status, *new) == Wait::Next;
             if is_free
                 && stand_in.maintained.is_none_or(|node| ![old.id, *new].contains(&node.0))
                 && (want.member.keyed || may_be_off_site)
-                && let Some(votes) = crowding(&[change(*new, Standing::Voter), change(old.id, Standing::Learner)])
+                && let Some(votes) = crowding(&[change(*new, DesiredRole::Voter), change(old.id, DesiredRole::Learner)])
                 && (is_silent || votes < crowding_now && !want.is_by_operator)
             {
                 let is_other_kind = want.member.keyed != old.member.keyed;

@@ -4,7 +4,7 @@
 use super::*;
 use crate::members::RemovalUrgency;
 use crate::members::judge::judge_absence;
-use Standing::{Learner as L, Removed as R, Voter as V};
+use DesiredRole::{Learner as L, Removed as R, Voter as V};
 use plantao_client_core::topology::Topology;
 use plantao_node_data::images::keeping::Reliance;
 use plantao_node_raft::consensus::Role;
@@ -49,12 +49,12 @@ fn seen_by(leader: u64, nodes: &[(u64, bool, u64, u64)]) -> Status {
     }
 }
 
-fn wants(standings: &[Standing]) -> DesiredMembership {
+fn wants(standings: &[DesiredRole]) -> DesiredMembership {
     (1..).zip(standings).map(|(id, standing)| (id, desired(id, *standing))).collect()
 }
 
-fn desired(id: u64, standing: Standing) -> DesiredMember {
-    let (site, is_by_operator, exit) = (format!("s{id}"), false, Standing::Leaving);
+fn desired(id: u64, standing: DesiredRole) -> DesiredMember {
+    let (site, is_by_operator, exit) = (format!("s{id}"), false, DesiredRole::Leaving);
     DesiredMember { standing, replaces: None, member: member(id), site, is_by_operator, exit, departure: None }
 }
 
@@ -64,7 +64,7 @@ fn counted(id: u64, unsafe_files: u64, lost_files: u64, haste: RemovalUrgency) -
     Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
 
-fn step(standings: &[Standing], nodes: &[(u64, bool, u64, u64)]) -> (Option<Step>, Vec<(u64, Wait)>) {
+fn step(standings: &[DesiredRole], nodes: &[(u64, bool, u64, u64)]) -> (Option<Step>, Vec<(u64, Wait)>) {
     let plan = plan(&wants(standings), &seen(nodes), NEVER);
     (plan.next, plan.pending.iter().map(|pending| (pending.node, pending.wait)).collect())
 }
@@ -175,7 +175,7 @@ fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
 
 #[test]
 fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_are_copied() {
-    let mut wanted = wants(&[V, V, Standing::Leaving, V, L]);
+    let mut wanted = wants(&[V, V, DesiredRole::Leaving, V, L]);
     assert_eq!(plan(&wanted, &seen(&FIVE), NEVER).next, Some(Step::Swap { comes: 4, goes: 3 }));
     let mut nodes = FIVE;
     (nodes[2].1, nodes[3].1) = (false, true);
@@ -211,7 +211,7 @@ fn below_level_8_a_replacement_waits_until_the_files_are_copied() {
 
 #[test]
 fn the_only_voter_promotes_its_successor_before_it_hands_over() {
-    let next = |nodes: &[_]| step(&[Standing::Leaving, V], nodes).0;
+    let next = |nodes: &[_]| step(&[DesiredRole::Leaving, V], nodes).0;
     assert_eq!(next(&[(1, true, 0, 0), (2, false, 0, 0)]), Some(Step::Promote { node: 2 }));
     assert_eq!(next(&[(1, true, 0, 0), (2, true, 0, 0)]), Some(Step::HandOver { to: [2].into() }));
 }

@@ -7,7 +7,7 @@ use super::lost_outboxes::LostOutboxes;
 use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, answers, plan, wanted};
 use crate::monitoring::links;
 use plantao_client_core::identity::Identity;
-use plantao_domain::layout::{self, MemberChange, Preview, ReleaseMember, Standing};
+use plantao_domain::layout::{self, DesiredRole, MemberChange, Preview, ReleaseMember};
 use plantao_domain::{Command, NodeId, Outcome, rows, upgrade};
 use plantao_message::Phrase;
 use plantao_node_data::images::keeping::{Keeper, Reliance};
@@ -118,33 +118,34 @@ impl Members {
         self.leading()?;
         let Preview { layout, before, .. } =
             layout::preview(view, &changes, version, allow_fewer_voters)?.map_err(Refusal::Rules)?;
-        let exit = if haste == RemovalUrgency::AfterCopying { layout::exit(view)? } else { Standing::Removed };
+        let exit =
+            if haste == RemovalUrgency::AfterCopying { layout::departure_role(view)? } else { DesiredRole::Removed };
         let mut removed = BTreeSet::new();
-        for change in changes.iter_mut().filter(|change| change.to == Standing::Removed) {
-            if before.get(&change.node) != Some(&Standing::Removed) {
+        for change in changes.iter_mut().filter(|change| change.to == DesiredRole::Removed) {
+            if before.get(&change.node) != Some(&DesiredRole::Removed) {
                 change.to = exit;
-                removed.extend((exit == Standing::Removed).then_some(change.node));
+                removed.extend((exit == DesiredRole::Removed).then_some(change.node));
             }
         }
         let is_counted = !removed.is_empty() && haste != RemovalUrgency::AcceptingLoss;
         let reliance = if is_counted { self.reliance(removed).await? } else { Reliance::default() };
 
         let ((status, plan), wanted) = (self.plan()?, self.wanted()?);
-        let votes = |change: &MemberChange| before.get(&change.node) == Some(&Standing::Voter);
-        let moves_vote = changes.iter().any(|change| votes(change) != (change.to == Standing::Voter));
+        let votes = |change: &MemberChange| before.get(&change.node) == Some(&DesiredRole::Voter);
+        let moves_vote = changes.iter().any(|change| votes(change) != (change.to == DesiredRole::Voter));
         if moves_vote && (status.changing || plan.next.is_some()) {
             return Err(Refusal::UnderWay);
         }
         let verdict = judge(&wanted, &status, &changes, Files { reliance, haste })?;
         if verdict.awaited_files > 0 {
             // The node must wait as one that is leaving. The rules refuse that until the upgrade is finalized.
-            changes.iter_mut().filter(|it| it.to == Standing::Removed).for_each(|it| it.to = Standing::Leaving);
+            changes.iter_mut().filter(|it| it.to == DesiredRole::Removed).for_each(|it| it.to = DesiredRole::Leaving);
         }
         let command = Command::ChangeMembers { changes, version, reason, allow_fewer_voters };
         upgrade::admits(view, &command)?.map_err(Refusal::Rules)?;
 
         let answering = Vec::from_iter(verdict.voters.iter().copied().filter(|id| answers(&status, *id)));
-        let fit = answering.iter().filter(|id| !consensus.stores_nothing(**id) && !consensus.votes_late(**id)).count();
+        let fit = answering.iter().filter(|id| !consensus.cannot_store(**id) && !consensus.votes_late(**id)).count();
         let may_lose = fit.saturating_sub(verdict.voters.len() / 2 + 1);
         Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
     }

@@ -7,7 +7,7 @@ pub(crate) use time_left::time_left_ms;
 use crate::monitoring::finding::{Finding, chain, kinds};
 use crate::privacy::exposure_ended_at;
 use plantao_domain::archive::restored_at;
-use plantao_domain::computers::{ComputerRow, Standing, State, rows};
+use plantao_domain::computers::{BackupStatus, ComputerRow, State, rows};
 use plantao_domain::images::Holders;
 use plantao_domain::todo::done_at;
 use plantao_domain::{View, ViewFault};
@@ -50,24 +50,28 @@ kinds! {
 pub(crate) fn standings(
     requests: &Requests,
     rows: Vec<ComputerRow>,
-) -> Result<Vec<(ComputerRow, Standing)>, ViewFault> {
+) -> Result<Vec<(ComputerRow, BackupStatus)>, ViewFault> {
     // This is asked every second, and many networks have none.
     if rows.is_empty() {
         return Ok(Vec::new());
     }
     let (view, now) = (&**requests.state(), requests.consensus().time());
     let holders = Holders::read(view)?;
-    rows.into_iter().map(|row| Standing::of(view, &holders, &row, now).map(|standing| (row, standing))).collect()
+    rows.into_iter().map(|row| BackupStatus::of(view, &holders, &row, now).map(|standing| (row, standing))).collect()
 }
 
 /// Whether a renewal, a key rotation or a restore has ended its script. Only a new backup shows that it has another one.
-pub(crate) fn needs_script(view: &dyn View, row: &ComputerRow, standing: Standing) -> Result<bool, ViewFault> {
+pub(crate) fn needs_script(view: &dyn View, row: &ComputerRow, standing: BackupStatus) -> Result<bool, ViewFault> {
     let ended = exposure_ended_at(view)?.max(restored_at(view)?).max(done_at(view, &renewal_id(&row.name))?);
     Ok(standing.state != State::Removed && standing.last_backup.is_some() && standing.last_backup < ended)
 }
 
 /// Returns what speaks against restoring this computer. The first finding explains the others.
-pub(crate) fn faults(requests: &Requests, row: &ComputerRow, standing: Standing) -> Result<Vec<Finding>, ViewFault> {
+pub(crate) fn faults(
+    requests: &Requests,
+    row: &ComputerRow,
+    standing: BackupStatus,
+) -> Result<Vec<Finding>, ViewFault> {
     // restic's pruning may delete packs that no index names before it replaces the index.
     let (name, is_pruning) = (&row.name, row.damage.is_none() && row.may_prune(requests.consensus().time()));
     let faults = chain([

@@ -2,7 +2,7 @@
 
 use plantao_client_core::topology::Topology;
 use plantao_node_raft::consensus::{Consensus, Link, Status};
-use plantao_node_raft::transport::Way;
+use plantao_node_raft::transport::RouteKind;
 use plantao_proto::admin::v1 as admin;
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -24,7 +24,7 @@ pub(crate) fn topology(consensus: &Consensus, status: &Status, links: &[Link]) -
     let own = links.iter().filter(|link| link.from == status.node && (link.reachable || link.cut));
     let running = own.map(|link| link.to).chain([status.node]).collect();
     Topology::new(voters(status), &running, &links.iter().map(|link| wire(link, 0)).collect::<Vec<_>>())
-        .with_unfit(voters(status).into_iter().filter(|voter| consensus.stores_nothing(*voter)))
+        .with_unfit(voters(status).into_iter().filter(|voter| consensus.cannot_store(*voter)))
 }
 
 /// Whether this node's own link leads to a node that is down. A stand-in answers for a hub that is still down.
@@ -53,7 +53,7 @@ pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
         reachable: link.reachable && !link.cut,
         since_ms: now_ms.saturating_sub(lasting_ms),
         cut: link.cut,
-        reverse: link.way == Way::Reverse,
+        reverse: link.way == RouteKind::Reverse,
         relay_node_id: link.way.relay().unwrap_or(0),
     }
 }

@@ -97,7 +97,7 @@ impl Outages {
     async fn works(&self) -> bool {
         let consensus = self.requests.consensus();
         // Only a read ends an outage.
-        let is_confirmed = (self.condition().is_confirmed && consensus.is_assured())
+        let is_confirmed = (self.condition().is_confirmed && consensus.is_current_with_quorum())
             || matches!(
                 timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await,
                 Ok(Ok(_))

@@ -6,7 +6,7 @@ use crate::monitoring::plugged_disk::PluggedDisk;
 use crate::monitoring::{computers, sources};
 use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
-use plantao_domain::computers::{ComputerRow, Standing, State as BackupState, rows as computer_rows};
+use plantao_domain::computers::{BackupStatus, ComputerRow, State as BackupState, rows as computer_rows};
 use plantao_domain::notices::stoppages;
 use plantao_domain::{ClusterTime, Interval, NodeId, View, rows};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -149,7 +149,12 @@ fn copies(report: &proof::Report) -> Copies {
     }
 }
 
-fn computer(requests: &Requests, row: ComputerRow, standing: Standing, now: ClusterTime) -> Result<Computer, Error> {
+fn computer(
+    requests: &Requests,
+    row: ComputerRow,
+    standing: BackupStatus,
+    now: ClusterTime,
+) -> Result<Computer, Error> {
     let fault = computers::faults(requests, &row, standing)?.first().map(|fault| fault.sentences());
     Ok(Computer {
         name: row.name,

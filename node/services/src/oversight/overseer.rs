@@ -10,7 +10,7 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::archive::active_mail;
 use plantao_domain::door;
 use plantao_domain::notices::{Incident, Notice, QueueNotice};
-use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, Use};
+use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, UnusualUse};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::upgrade::{LEVEL_5, reached_at};
 use plantao_domain::{ClusterTime, Command, MatterId, digest};
@@ -114,7 +114,7 @@ impl Overseer {
     }
 
     /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
-    fn read(&self, mut reading: Reading) -> Result<(Reading, Vec<Use>), Error> {
+    fn read(&self, mut reading: Reading) -> Result<(Reading, Vec<UnusualUse>), Error> {
         let (view, now) = (self.requests.view(), self.requests.consensus().time());
         let limits = Limits { view, settings: oversight::settings(view)?, zone: &self.zone, now };
         let (since, mut first) = (reached_at(view, LEVEL_5)?.unwrap_or_default(), None);
@@ -146,7 +146,7 @@ impl Overseer {
         Ok((reading, found))
     }
 
-    fn alert(&self, found: Use) -> Alert {
+    fn alert(&self, found: UnusualUse) -> Alert {
         let what = match found.kind {
             AlertKind::ManyCharts => say::MANY_CHARTS,
             AlertKind::ManyChartsByProgram => say::MANY_CHARTS_BY_PROGRAM,

@@ -2,7 +2,7 @@
 
 use plantao_client_core::archive::names_a_bucket;
 use plantao_domain::oversight::{self, HOME_COUNTRY};
-use plantao_domain::privacy::Holder;
+use plantao_domain::privacy::KeyHolder;
 use plantao_domain::{ClusterTime, View, ViewFault, layout, rows};
 
 /// The ISO 3166-1 alpha-2 country codes.
@@ -16,7 +16,7 @@ const COUNTRIES: &str = "\
     TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW";
 
 pub(crate) struct Place {
-    pub(crate) holder: Holder,
+    pub(crate) holder: KeyHolder,
     pub(crate) name: String,
     pub(crate) is_bucket: bool,
     /// Empty for an unconfirmed copy.
@@ -35,16 +35,16 @@ pub(crate) fn places(view: &dyn View) -> Result<Vec<Place>, ViewFault> {
     let mut found = Vec::new();
     for (node, row) in rows::every_node(view)? {
         if !layout::is_removed(view, node)? {
-            found.push((Holder::Node(node), row.description.name, row.description.country));
+            found.push((KeyHolder::Node(node), row.description.name, row.description.country));
         }
     }
     let copies = rows::archive_copies(view)?.into_iter();
-    found.extend(copies.map(|(id, row)| (Holder::Copy(id), row.content.place, String::new())));
-    let place = |(holder, name, configured): (Holder, String, String)| {
+    found.extend(copies.map(|(id, row)| (KeyHolder::Copy(id), row.content.place, String::new())));
+    let place = |(holder, name, configured): (KeyHolder, String, String)| {
         let confirmed = oversight::residence(view, holder)?;
         let confirmed_at = confirmed.as_ref().map(|row| row.signed.at);
         let country = confirmed.map_or(configured, |row| row.country);
-        let is_bucket = matches!(holder, Holder::Copy(_)) && names_a_bucket(&name);
+        let is_bucket = matches!(holder, KeyHolder::Copy(_)) && names_a_bucket(&name);
         Ok(Place { holder, name, is_bucket, basis: oversight::basis(view, &country)?, country, confirmed_at })
     };
     found.into_iter().map(place).collect()

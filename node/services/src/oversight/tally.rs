@@ -7,7 +7,7 @@
 
 use super::zone_of;
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
-use plantao_domain::oversight::{AlertKind, Peak, Settings, Use, peak_before};
+use plantao_domain::oversight::{AlertKind, Peak, Settings, UnusualUse, peak_before};
 use plantao_domain::people::LOCKOUT_MS;
 use plantao_domain::people::programs::program;
 use plantao_domain::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
@@ -34,7 +34,7 @@ struct Minute {
 }
 
 /// A program through which a person worked, and the time of the last use.
-type Visit = (ActorId, ClusterTime);
+type ProgramUse = (ActorId, ClusterTime);
 
 #[derive(Default)]
 pub(super) struct Tally {
@@ -42,8 +42,8 @@ pub(super) struct Tally {
     /// The minutes whose preceding hour has gained entries since the last call of `judge`.
     grown: BTreeSet<(Series, i64)>,
     /// For each person: the current visit, and the one before.
-    visits: BTreeMap<ActorId, (Visit, Option<Visit>)>,
-    found: Vec<Use>,
+    visits: BTreeMap<ActorId, (ProgramUse, Option<ProgramUse>)>,
+    found: Vec<UnusualUse>,
     /// The most charts read in one hour, by program and day, since the last call of `take_peaks`.
     peaks: BTreeMap<(ActorId, u32), u32>,
 }
@@ -104,7 +104,7 @@ impl Tally {
     }
 
     /// Returns the unusual uses found since the last call.
-    pub(super) fn judge(&mut self, limits: &Limits<'_>) -> Result<Vec<Use>, ViewFault> {
+    pub(super) fn judge(&mut self, limits: &Limits<'_>) -> Result<Vec<UnusualUse>, ViewFault> {
         for (series @ Series(kind, actor), minute) in std::mem::take(&mut self.grown) {
             let last = |minutes: i64| {
                 self.minutes.range((series, minute + 1 - minutes)..=(series, minute)).map(|(_, one)| one)
@@ -126,7 +126,7 @@ impl Tally {
                 }
                 _ => (charts(), settings.charts_per_hour),
             };
-            self.found.extend((count > usual).then_some(Use { kind, actor, at, count }));
+            self.found.extend((count > usual).then_some(UnusualUse { kind, actor, at, count }));
         }
         let is_recent = |time: ClusterTime| limits.now.millis() - time.millis() <= HOUR_MS;
         self.minutes.retain(|_, minute| is_recent(minute.seen));
@@ -141,13 +141,13 @@ impl Tally {
     }
 
     /// Tracks a person's web app. Moving to another one is normal after a failure; returning to the first within minutes is not.
-    fn visit(&mut self, person: ActorId, (program, at): Visit) {
+    fn visit(&mut self, person: ActorId, (program, at): ProgramUse) {
         let (current, before) = self.visits.entry(person).or_insert(((program, at), None));
         if at < current.1 {
             return;
         }
         let is_back =
-            |(first, left): Visit| first == program && at.millis() - left.millis() <= SHORT_MINUTES * MINUTE_MS;
+            |(first, left): ProgramUse| first == program && at.millis() - left.millis() <= SHORT_MINUTES * MINUTE_MS;
         let is_unusual = current.0 != program && before.replace(*current).is_some_and(is_back);
         *current = (program, at);
         if is_unusual {
@@ -157,11 +157,11 @@ impl Tally {
 
     /// Records an unusual use, at most once an hour per kind and actor, because reading one chart reads many records.
     fn find(&mut self, kind: AlertKind, actor: ActorId, at: ClusterTime) {
-        let is_same = |last: &Use| {
+        let is_same = |last: &UnusualUse| {
             (last.kind, last.actor) == (kind, Some(actor)) && (at.millis() - last.at.millis()).abs() < HOUR_MS
         };
         if !self.found.iter().any(is_same) {
-            self.found.push(Use { kind, actor: Some(actor), at, count: 1 });
+            self.found.push(UnusualUse { kind, actor: Some(actor), at, count: 1 });
         }
     }
 }
@@ -170,7 +170,7 @@ impl Tally {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_domain::command::Through;
+    use plantao_domain::command::ViaProgram;
     use plantao_domain::{Actor, MemView, NodeId, RecordId, Role};
 
     /// 19 April 2027, midnight in São Paulo.
@@ -178,7 +178,7 @@ mod tests {
 
     /// Builds the entry of a read through the web app numbered `page`. With 0, a program reads on its own behalf.
     fn read(page: u8, patient: u8, minute: i64) -> AuditEntry {
-        let through = (page > 0).then_some(Through { program: ActorId::from_bytes([page; 16]), is_asserted: false });
+        let through = (page > 0).then_some(ViaProgram { program: ActorId::from_bytes([page; 16]), is_asserted: false });
         AuditEntry {
             sequence: 0,
             index: 0,

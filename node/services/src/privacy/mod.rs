@@ -64,7 +64,7 @@ pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, 
 
 /// Returns when an operator removed the node, or when a restore or a quorum recovery dropped it.
 pub(crate) fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
-    let removal = rows::standing(view, node)?.filter(|row| row.standing == rows::Standing::Removed);
+    let removal = rows::desired_role(view, node)?.filter(|row| row.standing == rows::DesiredRole::Removed);
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     let recovery = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
     Ok(removal.map(|row| row.changed_at).into_iter().chain(recovery.map(|row| row.at)).min())

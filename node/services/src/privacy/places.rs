@@ -3,7 +3,7 @@
 use plantao_client_core::archive::{PublicKey, names_a_bucket};
 use plantao_client_core::time::format_rfc3339;
 use plantao_domain::archive::restored_at;
-use plantao_domain::privacy::{Basis, ErasureRow, Holder, Stage};
+use plantao_domain::privacy::{Basis, ErasureRow, KeyHolder, Stage};
 use plantao_domain::{Actor, ClusterTime, NodeId, PatientId, View, ViewFault, layout, purge, rows};
 use plantao_node_data::requests::{Error, Requests};
 use serde_json::json;
@@ -20,7 +20,7 @@ pub(crate) enum PlaceState {
 
 /// A node, a disk or a bucket.
 pub(crate) struct Place {
-    pub(crate) holder: Holder,
+    pub(crate) holder: KeyHolder,
     pub(crate) name: String,
     /// Distinguishes places that have the same name.
     pub(crate) label: String,
@@ -57,7 +57,7 @@ impl Report {
         };
         for (node, row) in rows::every_node(view)? {
             let (holder, is_in_use, purged) =
-                (Holder::Node(node), !layout::is_removed(view, node)?, purge::purged(view, node)?);
+                (KeyHolder::Node(node), !layout::is_removed(view, node)?, purge::purged(view, node)?);
             let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
             let (label, name) = (format!("{} ({node})", row.description.name), row.description.name);
@@ -76,7 +76,7 @@ impl Report {
         let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
         for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
             let keys_from = row.medium.as_ref().and_then(|medium| medium.keys_from);
-            let (holder, label, name) = (Holder::Copy(id), row.label(id), row.content.place);
+            let (holder, label, name) = (KeyHolder::Copy(id), row.label(id), row.content.place);
             // A restore learns what its archive copy holds, but not when that copy was last updated.
             let seen_at = restored_at(view)?.filter(|_| is_in_use).map_or(row.seen_at, |at| at.max(row.seen_at));
             let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(seen_at))?;
@@ -119,8 +119,8 @@ impl Report {
         });
         let places = self.places.iter().map(|place| {
             let (kind, id) = match place.holder {
-                Holder::Node(node) => ("node", node.to_string()),
-                Holder::Copy(copy) => (if place.is_bucket { "bucket" } else { "disk" }, copy.to_string()),
+                KeyHolder::Node(node) => ("node", node.to_string()),
+                KeyHolder::Copy(copy) => (if place.is_bucket { "bucket" } else { "disk" }, copy.to_string()),
             };
             let (state, since) = match place.state {
                 PlaceState::Waiting => ("waiting", None),

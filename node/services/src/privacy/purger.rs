@@ -95,7 +95,7 @@ impl Purger {
         self.until(FOLLOWERS_WAIT_MAX, || Ok(!consensus.leads() || consensus.status().members.iter().all(has_it)))
             .await?;
         let (began, mut term) = (Instant::now(), consensus.status().term);
-        while !consensus.shorten_log(index).await? {
+        while !consensus.purge_log_step(index).await? {
             ensure!(began.elapsed() < PATIENCE, "the Raft log has not been compacted yet");
             sleep(LOOK_EVERY).await;
             // openraft never runs a purge that it deferred as leader of an earlier term, and accepts no index twice. Use a new

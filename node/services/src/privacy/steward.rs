@@ -88,7 +88,7 @@ impl Steward {
     async fn report_drained(&self, due: u64, minute: u64) -> Result<(), Error> {
         let now_ms = self.requests.consensus().time().millis();
         let is_fresh =
-            |word: rows::Drained| word.minute >= due && now_ms - word.at.millis() < DRAINED_REPORT_TTL_MS / 2;
+            |word: rows::OutboxDrained| word.minute >= due && now_ms - word.at.millis() < DRAINED_REPORT_TTL_MS / 2;
         let has_reported = rows::drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
         if self.is_unit && !has_reported && self.requests.is_outbox_drained() {
             // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them

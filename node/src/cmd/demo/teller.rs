@@ -14,7 +14,7 @@ const PROGRESS_PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(super) struct Teller {
     terminal: bool,
-    shown: Mutex<Shown>,
+    shown: Mutex<ProgressThrottle>,
     pub(super) lang: Lang,
     /// Whether a control room shows the lines. The terminal then shows only how to begin.
     pub(super) has_room: bool,
@@ -23,7 +23,7 @@ pub(super) struct Teller {
 
 /// The state that limits how often progress is printed.
 #[derive(Debug, Default)]
-struct Shown {
+struct ProgressThrottle {
     /// The time of the last progress update.
     at: Option<Instant>,
     /// Whether the end of the phase was printed. The import reports the end twice: with its last line, and separately.

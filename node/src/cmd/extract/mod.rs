@@ -15,9 +15,9 @@ mod output;
 mod walk;
 
 use super::archived::{ArchiveArguments, Progress, zone};
-use super::lacks::{ChunkScan, Lacks};
+use super::lacks::{ChunkScan, CopyLosses};
 use super::{ConfigArguments, erasures};
-use crate::cmd::node_directory::{NodeDirectory, Reach};
+use crate::cmd::node_directory::{NodeDirectory, ReplayExtent};
 use anyhow::{Context, ensure};
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
@@ -81,7 +81,7 @@ impl Extract {
         let mut state = Overlay::new(&state);
         let (changes, hidden) = privacy::hide(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
-        let lacks = Lacks::of(&sources, &replayed, &ChunkScan::default())?;
+        let lacks = CopyLosses::of(&sources, &replayed, &ChunkScan::default())?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         // After a loss, the rows are known to be whole only up to their last change.
         let whole_ms =
@@ -104,7 +104,7 @@ impl Extract {
         let phrase = self.archive.paper()?;
         let node = NodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
         self.create_out()?;
-        let (view, tail) = node.rows(Reach::Committed)?;
+        let (view, tail) = node.rows(ReplayExtent::Committed)?;
         let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
         let root = Slot::decode(&slot.0)?
             .open_recovery(node.cluster, &phrase)

@@ -43,7 +43,7 @@ pub(super) enum Versions {
 }
 
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct ExtractTotals {
     pub(super) counts: Counts,
     pub(super) erased_patients: u64,
     pub(super) pending_items: u64,
@@ -57,7 +57,7 @@ pub(super) struct Found {
 
 /// A unit, a professional or a room.
 #[derive(Clone)]
-struct Named {
+struct DirectoryEntry {
     fhir_id: String,
     name: String,
 }
@@ -68,12 +68,12 @@ pub(super) struct Walk<'a> {
     chunks: Chunks<'a>,
     versions: Versions,
     /// Units, professionals and rooms, keyed by row prefix and id.
-    directory: BTreeMap<(u8, [u8; 16]), Named>,
+    directory: BTreeMap<(u8, [u8; 16]), DirectoryEntry>,
     authors: BTreeMap<ActorId, String>,
     numbering: carried::Numbering,
     /// Notes about labels are held back, because they must be written after the origins of all patients.
     notes: Vec<Carried>,
-    found: Found,
+    found: ExtractTotals,
 }
 
 /// One version of a document, as `index.ndjson` and `versions.ndjson` list it.
@@ -129,7 +129,7 @@ impl<'a> Walk<'a> {
         Self { plain, out, chunks, versions, directory, authors, numbering, notes, found }
     }
 
-    pub(super) fn run(mut self) -> Result<Found> {
+    pub(super) fn run(mut self) -> Result<ExtractTotals> {
         self.carry(&Carried::Network { id: uuid(self.plain.secret_id(NETWORK_LABEL)?) })?;
         self.each(prefix::UNIT, Self::unit)?;
         self.each(prefix::PRACTITIONER, Self::practitioner)?;
@@ -191,7 +191,7 @@ impl<'a> Walk<'a> {
         Ok(count)
     }
 
-    fn named(&self, kind: u8, id: &[u8; 16]) -> Result<Named> {
+    fn named(&self, kind: u8, id: &[u8; 16]) -> Result<DirectoryEntry> {
         self.directory.get(&(kind, *id)).cloned().context(Phrase("server-refers-to-unit"))
     }
 
@@ -199,7 +199,7 @@ impl<'a> Walk<'a> {
         let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
         let organization = fhir::organization(&row.slug, &content.name, &content.document);
         self.out.line("organizations.ndjson", fhir::retired(organization, row.retired_at.map(ClusterTime::millis)))?;
-        self.directory.insert((prefix::UNIT, id), Named { fhir_id: row.slug.clone(), name: content.name });
+        self.directory.insert((prefix::UNIT, id), DirectoryEntry { fhir_id: row.slug.clone(), name: content.name });
         let zone = rows::unit_zone(self.plain.view(), UnitId::from_bytes(id))?;
         zone.map_or(Ok(()), |zone| self.carry(&Carried::Zone { unit: row.slug.clone(), zone }))
     }
@@ -212,7 +212,7 @@ impl<'a> Walk<'a> {
         self.out.line("roles.ndjson", fhir::practitioner_role(&fhir_id, &unit))?;
         let practitioner = fhir::practitioner(&fhir_id, &content.name, &content.document);
         self.out.line("practitioners.ndjson", fhir::retired(practitioner, row.retired_at.map(ClusterTime::millis)))?;
-        self.directory.insert((prefix::PRACTITIONER, id), Named { fhir_id, name: content.name });
+        self.directory.insert((prefix::PRACTITIONER, id), DirectoryEntry { fhir_id, name: content.name });
         self.blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
     }
 
@@ -222,7 +222,7 @@ impl<'a> Walk<'a> {
         let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
         let location = fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
         self.out.line("locations.ndjson", fhir::retired(location, row.retired_at.map(ClusterTime::millis)))?;
-        self.directory.insert((prefix::ROOM, id), Named { fhir_id, name: content.name });
+        self.directory.insert((prefix::ROOM, id), DirectoryEntry { fhir_id, name: content.name });
         self.blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
     }
 

@@ -1,6 +1,6 @@
 //! `plantaod setup`: installs the first server of a new or restored cluster.
 
-use super::installed::{self, Change, Wanted};
+use super::installed::{self, Change, RequestedSettings};
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
 use super::service::Service;
@@ -97,7 +97,12 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             let file = machine.file.display();
             ensure!(arguments.origin().is_none_or(is_repeated), text!("server-restore-differs", file));
             let (cluster, name) = (arguments.network.as_ref(), arguments.name.as_ref());
-            return machine.confirm_installed(&Wanted { cluster, name, purpose: Some(Purpose::Unit), roots });
+            return machine.confirm_installed(&RequestedSettings {
+                cluster,
+                name,
+                purpose: Some(Purpose::Unit),
+                roots,
+            });
         }
         None => machine.clear()?,
     }

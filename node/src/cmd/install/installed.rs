@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 
 /// The values that a command asks for besides those of `MachineArguments`. `None` accepts any value.
 #[derive(Default)]
-pub(super) struct Wanted<'a> {
+pub(super) struct RequestedSettings<'a> {
     pub(super) cluster: Option<&'a Slug>,
     pub(super) name: Option<&'a Slug>,
     pub(super) purpose: Option<Purpose>,
@@ -30,7 +30,7 @@ pub(super) struct Wanted<'a> {
 
 impl Machine<'_> {
     /// Succeeds if this server runs the node that the command asks for. Writes nothing.
-    pub(super) fn confirm_installed(&self, wanted: &Wanted<'_>) -> anyhow::Result<()> {
+    pub(super) fn confirm_installed(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
         let config = self.installed_config()?;
         let name = &config.node.name;
         let identity = identity(&config)?;
@@ -71,7 +71,12 @@ impl Machine<'_> {
     }
 
     /// Lists the flags whose values differ from the configuration in `file`.
-    pub(super) fn differences(&self, file: &Path, config: &Config, wanted: &Wanted<'_>) -> anyhow::Result<Vec<Text>> {
+    pub(super) fn differences(
+        &self,
+        file: &Path,
+        config: &Config,
+        wanted: &RequestedSettings<'_>,
+    ) -> anyhow::Result<Vec<Text>> {
         let (arguments, node) = (self.arguments, &config.node);
         let table: toml::Table = fs::read_to_string(file)?.parse()?;
         let mut found = Vec::new();

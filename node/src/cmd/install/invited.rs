@@ -1,6 +1,6 @@
 //! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
 
-use super::installed::Wanted;
+use super::installed::RequestedSettings;
 use super::machine::{Machine, Purpose};
 use super::{called, joining};
 use crate::cmd::console::Console;
@@ -14,7 +14,7 @@ use plantao_message::{Phrase, text};
 use plantao_node_app::config::address::is_loopback;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::peer::StandIn;
-use plantao_node_services::join::call_back::{self, Found};
+use plantao_node_services::join::call_back::{self, CallbackResult};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use std::path::Path;
@@ -52,7 +52,7 @@ pub(super) async fn join_through(
     }
     let fingerprint = invitation.key()?.to_string();
     if machine.is_installed() && machine.has_origin(&fingerprint) {
-        return machine.confirm_installed(&Wanted::default());
+        return machine.confirm_installed(&RequestedSettings::default());
     }
     machine.clear()?;
     let tls = match stand_in {
@@ -72,15 +72,15 @@ pub(super) async fn join_through(
     machine.decide_lock(purpose, recovery_file)?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     let found = match invitation.is_called || stand_in.is_some() {
-        true => Found::Us,
+        true => CallbackResult::Us,
         false => call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await,
     };
     match found {
-        Found::Us | Found::Unknown { .. } => {}
-        Found::NotUs { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
+        CallbackResult::Us | CallbackResult::Unknown { .. } => {}
+        CallbackResult::NotUs { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
             console.say(text!("install-calls-out-only", address = ports.peer()));
         }
-        Found::NoName { why } | Found::NotUs { why } => {
+        CallbackResult::NoName { why } | CallbackResult::NotUs { why } => {
             return Err(anyhow!(why).context(text!("server-cluster-cannot-connect-to-server", peer = ports.peer())));
         }
     }
@@ -115,7 +115,7 @@ fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> 
 
 async fn tls_through(stand_in: &StandIn, invitation: &Invitation) -> anyhow::Result<ClientTls> {
     let (tls, expected) = (invitation.tls()?, invitation.target().expected);
-    let way = stand_in.way_to(&tls, expected).await;
+    let way = stand_in.tunnel_to(&tls, expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 

@@ -6,7 +6,7 @@
 //! ```
 //! Neither file is a secret. The answer holds only certificates for keys that never leave this server.
 
-use super::installed::{self, Wanted};
+use super::installed::{self, RequestedSettings};
 use super::joining;
 use super::machine::{Machine, Purpose};
 use crate::cmd::unseal::paper;
@@ -50,7 +50,7 @@ pub(in crate::cmd) async fn request(arguments: &RequestArguments, mut machine: M
     // Any other content would travel in the request, and the file may be a key by mistake.
     let is_ca = roots_in(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
     ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
-    let wanted = Wanted { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
+    let wanted = RequestedSettings { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
     if machine.is_installed() {
         return machine.confirm_installed(&wanted);
     }
@@ -91,7 +91,7 @@ pub(in crate::cmd) async fn request(arguments: &RequestArguments, mut machine: M
 /// Returns the request that this server has made earlier, if its keys are at hand and it is what the command asks for.
 fn waiting_request(
     machine: &mut Machine<'_>,
-    wanted: &Wanted<'_>,
+    wanted: &RequestedSettings<'_>,
     roots: &str,
 ) -> anyhow::Result<Option<ApplyRequest>> {
     let Ok((config, request)) = earlier_request(machine) else { return Ok(None) };
@@ -100,7 +100,7 @@ fn waiting_request(
     Ok((has_hosts && request.roots_pem == roots).then_some(request))
 }
 
-fn refuse_other_values(machine: &Machine<'_>, config: &Config, wanted: &Wanted<'_>) -> anyhow::Result<()> {
+fn refuse_other_values(machine: &Machine<'_>, config: &Config, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
     let (differences, file) = (machine.differences(&machine.draft(), config, wanted)?, machine.request_file());
     ensure!(
         differences.is_empty(),
@@ -132,11 +132,11 @@ pub(in crate::cmd) async fn answer(
         ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
         return match machine.unfinished {
             Some(_) => joining::resume(&mut machine, None, &mut None).await,
-            None => machine.confirm_installed(&Wanted::default()),
+            None => machine.confirm_installed(&RequestedSettings::default()),
         };
     }
     let (config, request) = earlier_request(&mut machine)?;
-    refuse_other_values(&machine, &config, &Wanted::default())?;
+    refuse_other_values(&machine, &config, &RequestedSettings::default())?;
     check(&answer, &request, &config)?;
     let why = Phrase("server-no-unit-left-to-hand").local();
     // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.

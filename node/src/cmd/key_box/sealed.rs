@@ -13,7 +13,7 @@ use plantao_domain::{ClusterId, NodeId};
 use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_services::lock::{KeeperAddress, Secret};
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{
     PassphraseCost, RecoveryPhrase, Slot, SlotError, SlotSecret, StorageKey, StorageSeal,
 };
@@ -180,7 +180,7 @@ impl SealedBox {
 
     fn wrap(&mut self, key: &StorageKey, opener: Opener<'_>) -> anyhow::Result<()> {
         let (node, secret) = opener.slot_and_secret();
-        let place = SlotPlace { cluster: self.id, node, serial: 1 };
+        let place = SlotOwner { cluster: self.id, node, serial: 1 };
         let slot = Slot::seal_storage(key, place, &secret, PassphraseCost::default(), &SystemEntropy)?;
         self.slots.insert(node, slot.encode().into());
         Ok(())

@@ -14,7 +14,7 @@ use plantao_client::lock::place_of;
 use plantao_message::{Phrase, text};
 use plantao_node_app::app::{passphrase_cost, slot_secret};
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -91,7 +91,7 @@ impl Unit<'_> {
         let (old, new) = (slot_secret(&self.config, source)?, slot_secret(&self.config, &following)?);
         let (slot, cost, &NodeIdentity { cluster, node, .. }) =
             (file.load()?.slot, passphrase_cost(&self.config)?, identity);
-        let place = SlotPlace { cluster, node, serial: slot.place().serial + 1 };
+        let place = SlotOwner { cluster, node, serial: slot.place().serial + 1 };
         let from = |secret: &SlotSecret| match slot.purpose() {
             SlotPurpose::Storage => {
                 Slot::seal_storage(&slot.open_storage(cluster, node, secret)?, place, &new, cost, &SystemEntropy)

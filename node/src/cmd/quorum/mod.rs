@@ -38,7 +38,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
-use survivor::{Shown, Survivor};
+use survivor::{Survivor, SurvivorJson};
 
 const REPORT_BYTES_MAX: u64 = 1 << 20;
 
@@ -112,12 +112,12 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let begun = recovery::begun(&data)?.is_some();
+    let begun = recovery::pending(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.shown(begun);
     let mut others = Vec::new();
     for path in &arguments.against {
         let bytes = read_bounded(path, REPORT_BYTES_MAX)?;
-        let other: Shown =
+        let other: SurvivorJson =
             serde_json::from_slice(&bytes).with_context(|| text!("server-not-json-of-plantaod-quorum", path))?;
         ensure!(
             other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation,
@@ -125,8 +125,8 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
         );
         others.push(other);
     }
-    let all: Vec<&Shown> = std::iter::once(&ours).chain(&others).collect();
-    let keep = Shown::best(&all).map(|best| best.name.clone());
+    let all: Vec<&SurvivorJson> = std::iter::once(&ours).chain(&others).collect();
+    let keep = SurvivorJson::best(&all).map(|best| best.name.clone());
     let mut out = std::io::stdout();
     if arguments.output == Output::Json {
         let mut value = serde_json::to_value(&ours)?;
@@ -153,7 +153,7 @@ fn entry(last: &StoredEntryId) -> String {
     text!("server-entry-of-term", index = last.index, term = last.term).to_string()
 }
 
-fn print(out: &mut impl Write, shown: &Shown) -> std::io::Result<()> {
+fn print(out: &mut impl Write, shown: &SurvivorJson) -> std::io::Result<()> {
     writeln!(
         out,
         "{}",
@@ -213,7 +213,7 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
     let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(told(&error));
     recovery::check_superseded(&data).map_err(|mark| refused(mark.into()))?;
-    let (plan, seal) = if let Some(begun) = recovery::begun(&data).map_err(|mark| refused(mark.into()))? {
+    let (plan, seal) = if let Some(begun) = recovery::pending(&data).map_err(|mark| refused(mark.into()))? {
         let key = storage_key(&config, &data, &identity)?;
         (begun, Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy)))
     } else {
@@ -226,7 +226,7 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
             return propose(&survivor).map(|()| ExitCode::from(exit::USAGE));
         }
         let reason = arguments.reason.as_deref().unwrap_or_default();
-        let asked = Asked { by: None, reason };
+        let asked = RequestOrigin { by: None, reason };
         (plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?, survivor.seal)
     };
     let Some(confirmed) = &arguments.confirm else {
@@ -255,7 +255,7 @@ pub(super) fn recover_stopped_node(config: &Config, order: &Order) -> anyhow::Re
     recovery::check(&data).map_err(|mark| refused(mark.into()))?;
     let survivor = Survivor::open(config, &data)?;
     check_kept(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
-    let asked = Asked { by: Some(order.by), reason: &order.reason };
+    let asked = RequestOrigin { by: Some(order.by), reason: &order.reason };
     let plan = plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?;
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     Ok(runtime.block_on(steps::execute(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
@@ -300,7 +300,7 @@ fn kept_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
 }
 
 /// The origin of a request for quorum recovery.
-struct Asked<'a> {
+struct RequestOrigin<'a> {
     /// The operator, identified by a certificate. `None` means a user with a shell on this server, whose identity cannot be
     /// proven.
     by: Option<ActorId>,
@@ -310,7 +310,7 @@ struct Asked<'a> {
 /// Computes everything that the recovery will write. The plan is fixed once, so a retry writes the same bytes.
 fn plan(
     survivor: &Survivor,
-    asked: &Asked<'_>,
+    asked: &RequestOrigin<'_>,
     now: ClusterTime,
     entropy: &dyn Entropy,
 ) -> anyhow::Result<PendingRecovery> {
@@ -351,7 +351,7 @@ fn plan(
         base: survivor.last.map(StoredEntryId::from),
         term: highest.checked_add(1).context(Phrase("server-raft-term-numbers-exhausted"))?,
         payloads: vec![
-            offline::alone(us, &member.member)?.to_vec(),
+            offline::sole_voter_payload(us, &member.member)?.to_vec(),
             offline::proposal(Bytes::from(envelope))?.to_vec(),
         ],
     })

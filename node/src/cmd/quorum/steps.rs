@@ -41,7 +41,7 @@ pub(super) enum Step {
 }
 
 /// A test hook that runs after each step. An error aborts the recovery there, as a crash would.
-pub(super) type After<'a> = &'a mut dyn FnMut(Step) -> anyhow::Result<()>;
+pub(super) type StepHook<'a> = &'a mut dyn FnMut(Step) -> anyhow::Result<()>;
 
 /// Performs the steps of the plan that are still missing. The caller holds the directory's lock, and may retry until this
 /// succeeds.
@@ -49,9 +49,9 @@ pub(super) async fn execute(
     data: &DataDir,
     plan: &PendingRecovery,
     seal: Arc<dyn PayloadSeal>,
-    after: After<'_>,
+    after: StepHook<'_>,
 ) -> anyhow::Result<NodeIdentity> {
-    if recovery::begun(data)?.is_none() {
+    if recovery::pending(data)?.is_none() {
         recovery::begin(data, plan)?;
     }
     after(Step::Begun)?;
@@ -84,7 +84,7 @@ async fn write_log(
     identity: &NodeIdentity,
     plan: &PendingRecovery,
     seal: Arc<dyn PayloadSeal>,
-    after: After<'_>,
+    after: StepHook<'_>,
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
         .context(Phrase("server-log-cannot-trusted-any-more"))?;

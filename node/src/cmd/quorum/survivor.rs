@@ -40,7 +40,7 @@ pub(super) struct Survivor {
 
 /// A survivor as JSON: the output of `quorum show`, and the input of `--against`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct Shown {
+pub(super) struct SurvivorJson {
     pub(super) schema_version: u32,
     pub(super) kind: String,
     pub(super) cluster: String,
@@ -143,7 +143,7 @@ impl Survivor {
     }
 
     /// Builds the report of `quorum show`.
-    pub(super) fn shown(&self, recovery_begun: bool) -> Shown {
+    pub(super) fn shown(&self, recovery_begun: bool) -> SurvivorJson {
         let index = |id: Option<EntryId>| id.map_or(0, |id| id.index);
         let members = self.membership.members.iter().map(|member| SurvivorMember {
             id: member.id,
@@ -152,7 +152,7 @@ impl Survivor {
             voter: member.voter,
             keyed: member.member.keyed,
         });
-        Shown {
+        SurvivorJson {
             schema_version: 1,
             kind: "survivor".to_owned(),
             cluster: self.identity.cluster_name.clone(),
@@ -181,7 +181,7 @@ fn rfc3339(time: ClusterTime) -> String {
     jiff::Timestamp::from_millisecond(time.millis()).map_or_else(|_| String::new(), |time| time.to_string())
 }
 
-impl Shown {
+impl SurvivorJson {
     /// Returns a sentence that bounds which writes a recovery from this node would lose.
     pub(super) fn loss(&self) -> String {
         let index = self.last.map_or(0, |last| last.index);

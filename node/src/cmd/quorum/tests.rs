@@ -1,7 +1,7 @@
 //! Tests crashes between the steps of a quorum recovery, and which node may be kept.
 
 use super::steps::{Step, execute};
-use super::survivor::{Shown, Survivor};
+use super::survivor::{Survivor, SurvivorJson};
 use super::*;
 use plantao_domain::ClusterId;
 use plantao_domain::command::Role;
@@ -105,7 +105,7 @@ async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeate
         let place = Place::new().await;
         place.execute(Some(stop)).await.unwrap_err();
         assert!(matches!(recovery::check(&place.data), Err(MarkerError::Unfinished)), "{stop:?}");
-        assert_eq!(recovery::begun(&place.data).unwrap().unwrap(), place.plan());
+        assert_eq!(recovery::pending(&place.data).unwrap().unwrap(), place.plan());
         let incarnation = NodeIdentity::load(&place.data.identity()).unwrap().incarnation;
         assert_eq!(incarnation, if at == 0 { 1 } else { 2 }, "{stop:?}");
         let wal = place.open();
@@ -203,7 +203,7 @@ fn only_the_directorys_own_node_can_be_kept_and_only_if_it_is_no_majority() {
 fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let survivor = survivor(&[1, 2, US], None);
     let early = ClusterTime::saturating_from_millis(10);
-    let asked = |reason| Asked { by: None, reason };
+    let asked = |reason| RequestOrigin { by: None, reason };
     let made = plan(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
     assert_eq!((made.term, made.incarnation, made.base), (10, 2, Some(id(7, 1, 918).into())));
     let alone = offline::membership_of(&made.payloads[0].clone().into()).unwrap().unwrap();
@@ -221,7 +221,7 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     // The actor has the node's role, which every program version knows, and the id of the operator who asked.
     let operator = ActorId::from_bytes([7; 16]);
     for by in [None, Some(operator)] {
-        let made = plan(&survivor, &Asked { by, reason: "fire" }, early, &SystemEntropy).unwrap();
+        let made = plan(&survivor, &RequestOrigin { by, reason: "fire" }, early, &SystemEntropy).unwrap();
         let proposal =
             plantao_node_raft::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
         let actor = codec::decode_envelope(&proposal).unwrap().actor;
@@ -233,23 +233,27 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
 fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
     let shown = |node: u64, last: Option<EntryId>, untrusted: Option<&str>| {
         let survivor = Survivor { last, ..survivor(&[1, 2, US], untrusted) };
-        Shown { node, ..survivor.shown(false) }
+        SurvivorJson { node, ..survivor.shown(false) }
     };
     // A later term beats a longer log, because the longer log's extra entries were never committed.
     let all = [shown(1, Some(id(7, 1, 900)), None), shown(2, Some(id(8, 2, 700)), None), shown(3, None, None)];
-    assert_eq!(Shown::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
+    assert_eq!(SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
     let all = [shown(1, Some(id(7, 1, 900)), None), shown(2, Some(id(8, 2, 700)), Some("rotten"))];
-    assert_eq!(Shown::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1));
+    assert_eq!(SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1));
     let all = [shown(2, Some(id(7, 1, 900)), None), shown(1, Some(id(7, 1, 900)), None)];
-    assert_eq!(Shown::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1), "equal: always the same");
-    assert_eq!(Shown::best(&[]), None);
+    assert_eq!(
+        SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node),
+        Some(1),
+        "equal: always the same"
+    );
+    assert_eq!(SurvivorJson::best(&[]), None);
 }
 
 #[test]
 fn the_report_round_trips_and_states_the_bound_on_lost_writes() {
     let shown = survivor(&[1, 2, US], None).shown(true);
     let json = serde_json::to_string(&shown).unwrap();
-    assert_eq!(serde_json::from_str::<Shown>(&json).unwrap(), shown);
+    assert_eq!(serde_json::from_str::<SurvivorJson>(&json).unwrap(), shown);
     let mut text = Vec::new();
     print(&mut text, &shown).unwrap();
     let golden = "\

@@ -12,7 +12,7 @@ use plantao_domain::archive::{
     FirstNode, begin_image_wait, give_up, hold_mail, prepare_restore, without_image_wait, without_mail,
 };
 use plantao_domain::audit::{Action, Object};
-use plantao_domain::layout::{self, Standing};
+use plantao_domain::layout::{self, DesiredRole};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::upgrade::level;
@@ -165,7 +165,7 @@ pub(super) fn begin(
 ) -> anyhow::Result<u64> {
     let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
     let voters =
-        layout::standings(&state)?.into_iter().filter(|(id, standing)| *standing == Standing::Voter && *id != node);
+        layout::standings(&state)?.into_iter().filter(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
     let recovery = Recovery {
         incarnation: identity.incarnation,
         kept: vec![node],
@@ -207,7 +207,7 @@ pub(super) fn begin(
         );
         rows.write(done.changes);
     }
-    let (changes, membership) = (rows.into_changes(), Some(offline::state_alone(applied, &member)?));
+    let (changes, membership) = (rows.into_changes(), Some(offline::sole_voter_state(applied, &member)?));
     state.apply(Batch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
     Ok(revocations)
 }

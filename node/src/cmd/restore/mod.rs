@@ -12,7 +12,7 @@ mod incarnation;
 
 use super::archived::{ArchiveArguments, Progress};
 use super::inspect::Output;
-use super::lacks::{ChunkScan, Lacks};
+use super::lacks::{ChunkScan, CopyLosses};
 use super::ownership::OwnershipGuard;
 use super::{ConfigArguments, erasures, init};
 use anyhow::{Context, bail};
@@ -30,7 +30,7 @@ use plantao_node_data::archive::{Replayed, Sources, replay};
 use plantao_node_raft::transport::TlsReloader;
 use plantao_node_store::crypto::RecoveryPhrase;
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::identity::{NodeIdentity, Raised};
+use plantao_node_store::storage::identity::{LevelMark, NodeIdentity};
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_node_store::storage::rebuild;
 use plantao_node_store::storage::scan::Counts;
@@ -98,7 +98,7 @@ pub(super) fn restore(
     })?;
     let absent = if choices.images == Images::Later { images::count_absent(&sources, &node.state)? } else { 0 };
     let revoked = sources.revoked_certificates()?;
-    let lacks = Lacks::of(&sources, &node.replayed, &walked)?;
+    let lacks = CopyLosses::of(&sources, &node.replayed, &walked)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::without_erased(&node.state)?, node.replayed, node.consents_revoked);
     let hidden = node.hidden_patients;
@@ -233,7 +233,7 @@ impl NewNode {
         later.give_up(&state, &bring_chunks(&state)?)?;
         let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, choices, &platform)?;
-        identity.raised = Some(Raised { level: upgrade::level(&state)?, program: PROGRAM.to_owned() });
+        identity.raised = Some(LevelMark { level: upgrade::level(&state)?, program: PROGRAM.to_owned() });
         Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
     }
 

@@ -5,7 +5,7 @@ mod client;
 mod machine;
 
 use super::archived::ArchiveArguments;
-use super::lacks::{ChunkScan, Lacks};
+use super::lacks::{ChunkScan, CopyLosses};
 use super::repositories;
 use super::restore::{Choices, Images, Mailing, NewNode, store_of};
 use anyhow::Context;
@@ -13,7 +13,7 @@ use machine::Machine;
 use plantao_client::archive::{DAY_MS, ErasedKey};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::computers::{self, Arrival};
-use plantao_domain::rows::{self, AppointmentRow, AuditPlace, prefix};
+use plantao_domain::rows::{self, AppointmentRow, AuditPosition, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
 use plantao_message::{Phrase, Text, text};
 use plantao_node_app::app::{App, Platform};
@@ -95,8 +95,8 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
         let listed = if order.is_handed_over { sources.chunks_in_lists()? } else { sources.listed_chunks()? };
         ChunkScan::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
-    Lacks::of(&sources, &node.replayed, &sampled)?;
-    let last = rows::audit_newest(view, Some(AuditPlace { index: last_index + 1, ordinal: 0 }), 1)?.pop();
+    CopyLosses::of(&sources, &node.replayed, &sampled)?;
+    let last = rows::audit_newest(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
     let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
     let (counts, image_bytes) = (Counts::of(view)?, rows::images_head(view)?.image_bytes);
     let day = if order.undoes_a_day { busiest_day(view)? } else { None };

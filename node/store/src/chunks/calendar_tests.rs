@@ -66,7 +66,7 @@ fn parsing_reports_all_errors_at_once() {
 }
 
 #[test]
-fn each_link_has_its_calendar() {
+fn each_link_has_its_own_bandwidth_calendar() {
     let caps = LinkCaps::parse("cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s").unwrap();
     assert_eq!(caps.of("cofre").cap(at(8, 0)), MBIT);
     assert_eq!(caps.of("jardins").cap(at(8, 0)), Cap::Bits(20_000_000));

@@ -12,8 +12,8 @@ use super::checks;
 use super::disk::{Disk, FileObserver, ReadFailure, Source, is_full};
 use super::error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
 use super::group_sync::{GroupSync, SyncFailure};
-use super::held::{ChunkTotals, Held, HeldChunk, Seconds};
-use super::layout::{Found, Layout, Prepared};
+use super::held::{ChunkIndex, ChunkTotals, HeldChunk, Seconds};
+use super::layout::{Layout, OpenFindings, Prepared};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_seal::{CHUNK_BYTES_MAX, chunk_id};
 use crate::storage::fs::write_durably;
@@ -57,7 +57,7 @@ pub struct Receipt {
 
 /// The facts from which a caller decides, under the chunk's lock, whether to remove a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Presence {
+pub struct RemovalFacts {
     pub chunk: HeldChunk,
     /// Time since this node last issued a receipt for the chunk, or since the node started. A restart forgets earlier receipts,
     /// so a removal must wait as long after a start as after a receipt.
@@ -79,7 +79,7 @@ pub enum Removal {
 
 /// Counters since the node started, and the directory's current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Figures {
+pub struct DirectoryStats {
     /// Chunks that were written.
     pub written: u64,
     /// Puts that found a good copy already on disk.
@@ -129,7 +129,7 @@ impl DirectoryInstance {
 }
 
 /// What the node found under a chunk's file name.
-enum Copy {
+enum FoundCopy {
     Good(Vec<u8>),
     Absent,
     Bad(Fault),
@@ -144,11 +144,11 @@ pub struct ChunkDirectory {
     clock: SharedClock,
     entropy: SharedEntropy,
     opened: Instant,
-    found: Found,
+    found: OpenFindings,
     /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
-    life: RwLock<DirectoryInstance>,
+    instance: RwLock<DirectoryInstance>,
     stripes: Box<[Mutex<()>]>,
-    held: Held,
+    held: ChunkIndex,
     poisoned: AtomicBool,
     next_incoming: AtomicU64,
     quarantined: AtomicU64,
@@ -177,7 +177,7 @@ impl ChunkDirectory {
     ) -> Result<Self, OpenStoreError> {
         let layout = Layout::new(options.path);
         let Prepared { lock, incarnation, mut found } = layout.prepare(&*entropy)?;
-        let held = Held::new();
+        let held = ChunkIndex::new();
         layout.list_into(&held, Seconds::of(clock.now()), &mut found)?;
         let (quarantined, next_aside) = layout.quarantined();
         Ok(Self {
@@ -188,7 +188,7 @@ impl ChunkDirectory {
             entropy,
             opened: Instant::now(),
             found,
-            life: RwLock::new(DirectoryInstance::new(incarnation, lock)),
+            instance: RwLock::new(DirectoryInstance::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
             held,
             poisoned: AtomicBool::new(false),
@@ -200,13 +200,13 @@ impl ChunkDirectory {
     }
 
     /// Returns the findings of the scan that opened the directory.
-    pub fn found(&self) -> Found {
+    pub fn found(&self) -> OpenFindings {
         self.found
     }
 
     /// Returns the directory's identity. Its receipts count only after the Raft log has registered this incarnation.
     pub fn incarnation(&self) -> StoreIncarnation {
-        self.life().incarnation
+        self.read_instance().incarnation
     }
 
     pub fn path(&self) -> &Path {
@@ -214,14 +214,14 @@ impl ChunkDirectory {
     }
 
     /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
-    pub fn is_there(&self) -> bool {
-        let incarnation = self.life().incarnation;
+    pub fn is_intact(&self) -> bool {
+        let incarnation = self.read_instance().incarnation;
         self.layout.is_intact_incarnation(incarnation)
     }
 
     /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
-    pub fn is_meant(path: &Path) -> bool {
-        Layout::new(path.to_owned()).is_meant()
+    pub fn is_chunk_directory(path: &Path) -> bool {
+        Layout::new(path.to_owned()).is_chunk_directory()
     }
 
     /// Gives the directory a new incarnation, and keeps its chunks.
@@ -239,11 +239,11 @@ impl ChunkDirectory {
     /// # Errors
     /// Fails if the directory cannot be created. Puts then keep failing with [`PutError::Lost`].
     pub fn renew(&self) -> Result<StoreIncarnation, OpenStoreError> {
-        let mut life = self.life.write().unwrap_or_else(PoisonError::into_inner);
+        let mut instance = self.instance.write().unwrap_or_else(PoisonError::into_inner);
         // Release the lock first: if only partitions were lost, the same lock file is about to be locked again.
-        life.lock = None;
+        instance.lock = None;
         let Prepared { lock, incarnation, mut found } = self.layout.prepare(&*self.entropy)?;
-        *life = DirectoryInstance::new(incarnation, lock);
+        *instance = DirectoryInstance::new(incarnation, lock);
         self.held.forget_all();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
         self.layout.list_into(&self.held, Seconds::of(self.clock.now()), &mut found)?;
@@ -263,7 +263,7 @@ impl ChunkDirectory {
         if chunk_id(bytes) != id {
             return Err(PutError::OtherBytes { id });
         }
-        let life = self.life();
+        let instance = self.read_instance();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(PutError::Poisoned);
         }
@@ -276,44 +276,44 @@ impl ChunkDirectory {
             count(&self.counters.written);
         }
         // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
-        self.sync_partition(&life, id).map_err(|failure| match failure {
+        self.sync_partition(&instance, id).map_err(|failure| match failure {
             DirectorySyncError::Lost => PutError::Lost,
             DirectorySyncError::Here(source) => PutError::Sync(source),
             DirectorySyncError::Elsewhere => PutError::Poisoned,
         })?;
-        Ok(Receipt { id, bytes: length, incarnation: life.incarnation, was_here })
+        Ok(Receipt { id, bytes: length, incarnation: instance.incarnation, was_here })
     }
 
     fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
         let _lock = self.lock(&id);
         match self.inspect_copy(&id, Source::Cached) {
-            Copy::Good(_) => {
+            FoundCopy::Good(_) => {
                 // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
                 self.held.note_put(id, length, self.now(), self.uptime());
                 Ok(true)
             }
-            Copy::Absent => Ok(false),
-            Copy::Bad(fault) => {
+            FoundCopy::Absent => Ok(false),
+            FoundCopy::Bad(fault) => {
                 self.set_aside(&id, fault);
                 Ok(false)
             }
-            Copy::Unsure(source) => Err(PutError::Write { operation: "look for", source }),
+            FoundCopy::Unsure(source) => Err(PutError::Write { operation: "look for", source }),
         }
     }
 
     fn write(&self, id: ChunkId, bytes: &[u8]) -> Result<(), PutError> {
-        let free_bytes = self.disk.free_bytes(self.layout.root()).map_err(|source| self.unwritten("size", source))?;
+        let free_bytes = self.disk.free_bytes(self.layout.root()).map_err(|source| self.write_error("size", source))?;
         if free_bytes < self.reserve_bytes.saturating_add(bytes.len() as u64) {
             count(&self.counters.full);
             return Err(PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes });
         }
         let path = self.layout.incoming().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
-        let mut file = self.disk.create(&path).map_err(|source| self.unwritten("create", source))?;
+        let mut file = self.disk.create(&path).map_err(|source| self.write_error("create", source))?;
         // From here on, the temporary file either becomes the chunk or is deleted.
         let incoming = Incoming(&path);
-        self.disk.write(&mut file, bytes).map_err(|source| self.unwritten("write", source))?;
+        self.disk.write(&mut file, bytes).map_err(|source| self.write_error("write", source))?;
         if !planted(Bug::ReceiptBeforeSync) {
-            self.disk.sync_file(&file, &path).map_err(|source| self.unsynced(source))?;
+            self.disk.sync_file(&file, &path).map_err(|source| self.sync_error(source))?;
         }
         drop(file);
         let _lock = self.lock(&id);
@@ -321,17 +321,17 @@ impl ChunkDirectory {
         if let Err(source) = self.disk.rename(&path, &name) {
             // A directory in the chunk's place is the one thing that a rename does not replace.
             if !name.is_dir() {
-                return Err(self.unwritten("name", source));
+                return Err(self.write_error("name", source));
             }
             self.set_aside(&id, Fault::NotAFile);
-            self.disk.rename(&path, &name).map_err(|source| self.unwritten("name", source))?;
+            self.disk.rename(&path, &name).map_err(|source| self.write_error("name", source))?;
         }
         std::mem::forget(incoming);
         self.held.note_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime());
         Ok(())
     }
 
-    fn unwritten(&self, operation: &'static str, source: io::Error) -> PutError {
+    fn write_error(&self, operation: &'static str, source: io::Error) -> PutError {
         if is_full(&source) {
             count(&self.counters.full);
             let free_bytes = self.disk.free_bytes(self.layout.root()).unwrap_or(0);
@@ -345,17 +345,17 @@ impl ChunkDirectory {
 
     /// Classifies a failed sync. A full disk loses only this file, which is deleted. Any other failure may have dropped pages
     /// that still look written, so the directory refuses all further puts.
-    fn unsynced(&self, source: io::Error) -> PutError {
+    fn sync_error(&self, source: io::Error) -> PutError {
         if is_full(&source) {
-            return self.unwritten("sync", source);
+            return self.write_error("sync", source);
         }
         self.poisoned.store(true, Ordering::SeqCst);
         PutError::Sync(source)
     }
 
-    fn sync_partition(&self, life: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
+    fn sync_partition(&self, instance: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
         let number = partition_of(&id);
-        let Some(group) = life.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
+        let Some(group) = instance.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
         let path = self.layout.partition(number);
         if planted(Bug::NameNotSynced) {
             return Ok(());
@@ -363,7 +363,7 @@ impl ChunkDirectory {
         match group.run(|| self.disk.sync_directory(&path)) {
             Ok(()) => Ok(()),
             Err(SyncFailure::Here(source)) if source.kind() == io::ErrorKind::NotFound => Err(DirectorySyncError::Lost),
-            Err(SyncFailure::Elsewhere) if !self.layout.is_intact_incarnation(life.incarnation) => {
+            Err(SyncFailure::Elsewhere) if !self.layout.is_intact_incarnation(instance.incarnation) => {
                 Err(DirectorySyncError::Lost)
             }
             Err(failure) => {
@@ -406,20 +406,20 @@ impl ChunkDirectory {
 
     fn fetch(&self, id: ChunkId, source: Source) -> Result<Vec<u8>, GetError> {
         match self.inspect_copy(&id, source) {
-            Copy::Good(bytes) => return Ok(bytes),
-            Copy::Unsure(source) => return Err(GetError::Read { id, source }),
-            Copy::Absent | Copy::Bad(_) => {}
+            FoundCopy::Good(bytes) => return Ok(bytes),
+            FoundCopy::Unsure(source) => return Err(GetError::Read { id, source }),
+            FoundCopy::Absent | FoundCopy::Bad(_) => {}
         }
         // Read again under the lock: a concurrent put may have written a good copy, which must not be quarantined.
         let _lock = self.lock(&id);
         match self.inspect_copy(&id, source) {
-            Copy::Good(bytes) => Ok(bytes),
-            Copy::Unsure(source) => Err(GetError::Read { id, source }),
-            Copy::Absent => {
+            FoundCopy::Good(bytes) => Ok(bytes),
+            FoundCopy::Unsure(source) => Err(GetError::Read { id, source }),
+            FoundCopy::Absent => {
                 self.held.forget(&id);
                 Err(GetError::Missing { id })
             }
-            Copy::Bad(fault) => {
+            FoundCopy::Bad(fault) => {
                 self.set_aside(&id, fault);
                 Err(GetError::SetAside { id, fault })
             }
@@ -431,15 +431,15 @@ impl ChunkDirectory {
     ///
     /// # Errors
     /// See [`RemoveError`].
-    pub fn remove(&self, id: ChunkId, allows: impl FnOnce(&Presence) -> bool) -> Result<Removal, RemoveError> {
-        let life = self.life();
+    pub fn remove(&self, id: ChunkId, allows: impl FnOnce(&RemovalFacts) -> bool) -> Result<Removal, RemoveError> {
+        let instance = self.read_instance();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(RemoveError::Poisoned);
         }
         let lock = self.lock(&id);
         let quiet_for = self.held.quiet_for(&id, self.uptime());
         let (Some(chunk), Some(quiet_for)) = (self.held.get(&id), quiet_for) else { return Ok(Removal::NotHere) };
-        if !allows(&Presence { chunk, quiet_for }) {
+        if !allows(&RemovalFacts { chunk, quiet_for }) {
             return Ok(Removal::Kept);
         }
         match fs::remove_file(self.layout.chunk(&id)) {
@@ -453,7 +453,7 @@ impl ChunkDirectory {
         self.held.forget(&id);
         drop(lock);
         // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
-        self.sync_partition(&life, id).map_err(|failure| match failure {
+        self.sync_partition(&instance, id).map_err(|failure| match failure {
             DirectorySyncError::Here(source) => RemoveError::Sync(source),
             DirectorySyncError::Lost | DirectorySyncError::Elsewhere => RemoveError::Poisoned,
         })?;
@@ -511,10 +511,10 @@ impl ChunkDirectory {
         self.held.summary(partition)
     }
 
-    pub fn figures(&self) -> Figures {
+    pub fn figures(&self) -> DirectoryStats {
         let get = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let counters = &self.counters;
-        Figures {
+        DirectoryStats {
             written: get(&counters.written),
             found_here: get(&counters.found_here),
             read: get(&counters.read),
@@ -555,15 +555,15 @@ impl ChunkDirectory {
         saved
     }
 
-    fn inspect_copy(&self, id: &ChunkId, source: Source) -> Copy {
+    fn inspect_copy(&self, id: &ChunkId, source: Source) -> FoundCopy {
         match self.disk.read(&self.layout.chunk(id), CHUNK_BYTES_MAX, source) {
-            Ok(bytes) if chunk_id(&bytes) == *id => Copy::Good(bytes),
-            Ok(_) => Copy::Bad(Fault::Digest),
-            Err(ReadFailure::Absent) => Copy::Absent,
-            Err(ReadFailure::NotAFile) => Copy::Bad(Fault::NotAFile),
-            Err(ReadFailure::Length) => Copy::Bad(Fault::Length),
-            Err(ReadFailure::Unreadable) => Copy::Bad(Fault::Unreadable),
-            Err(ReadFailure::Unsure(source)) => Copy::Unsure(source),
+            Ok(bytes) if chunk_id(&bytes) == *id => FoundCopy::Good(bytes),
+            Ok(_) => FoundCopy::Bad(Fault::Digest),
+            Err(ReadFailure::Absent) => FoundCopy::Absent,
+            Err(ReadFailure::NotAFile) => FoundCopy::Bad(Fault::NotAFile),
+            Err(ReadFailure::Length) => FoundCopy::Bad(Fault::Length),
+            Err(ReadFailure::Unreadable) => FoundCopy::Bad(Fault::Unreadable),
+            Err(ReadFailure::Unsure(source)) => FoundCopy::Unsure(source),
         }
     }
 
@@ -593,8 +593,8 @@ impl ChunkDirectory {
         self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn life(&self) -> RwLockReadGuard<'_, DirectoryInstance> {
-        self.life.read().unwrap_or_else(PoisonError::into_inner)
+    fn read_instance(&self) -> RwLockReadGuard<'_, DirectoryInstance> {
+        self.instance.read().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn now(&self) -> Seconds {

@@ -79,7 +79,7 @@ fn a_put_with_wrong_digest_or_size_is_refused_and_leaves_no_file() {
 /// A read, a scrub and a put each detect every kind of damage. The copy is quarantined, counted and reported missing, and the
 /// next put replaces it.
 #[test]
-fn every_damage_is_found_set_aside_and_healed() {
+fn damaged_chunk_is_detected_quarantined_and_replaced() {
     type Damage = fn(&Path, &Path);
     let damages: [(&str, Fault, Damage); 9] = [
         ("truncated", Fault::Digest, |path, _| fs::write(path, &bytes(1)[..5_000]).unwrap()),
@@ -221,11 +221,11 @@ fn a_put_never_uses_the_reserved_disk_space() {
 /// system.
 #[test]
 #[allow(clippy::print_stdout)]
-fn a_disk_that_is_really_full_is_told_and_served() {
+fn really_full_disk_is_reported_and_still_serves_reads() {
     const HOME: &str = "PLANTAO_TEST_SMALL_DISK";
     let Some(home) = std::env::var_os(HOME) else {
         let home = tempfile::tempdir().unwrap();
-        let name = "chunks::directory::tests::a_disk_that_is_really_full_is_told_and_served";
+        let name = "chunks::directory::tests::really_full_disk_is_reported_and_still_serves_reads";
         let script = format!("mount -t tmpfs -o size=3m none \"${HOME}\" && exec \"$0\" --exact {name} --nocapture");
         let run = std::process::Command::new("unshare")
             .args(["--user", "--map-root-user", "--mount", "sh", "-c", &script])
@@ -331,7 +331,7 @@ fn opening_indexes_chunks_and_ignores_foreign_files() {
     // A valid name in the wrong partition is foreign too, because no read would look there.
     fs::write(home.path().join("chunks/00").join("ff".repeat(32)), b"x").unwrap();
     let directory = testing::open(home.path());
-    assert_eq!(directory.found(), Found { foreign: 4, ..Found::default() });
+    assert_eq!(directory.found(), OpenFindings { foreign: 4, ..OpenFindings::default() });
     assert_eq!(directory.incarnation(), incarnation);
     let mut sorted = ids;
     sorted.sort();
@@ -358,12 +358,12 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
     ] {
         let before = directory.incarnation();
         lose(&chunks);
-        assert!(!directory.is_there());
+        assert!(!directory.is_intact());
         assert!(matches!(directory.get(id), Err(GetError::Missing { .. })));
         let lost = directory.put(id, &bytes(1));
         assert!(matches!(lost, Err(PutError::Lost)), "{lost:?}");
         assert!(directory.renew().unwrap() != before);
-        assert!(directory.is_there());
+        assert!(directory.is_intact());
         assert_eq!(directory.figures().held.count, 0);
         let receipt = directory.put(id, &bytes(1)).unwrap();
         assert!(receipt.incarnation == directory.incarnation() && receipt.incarnation != before);

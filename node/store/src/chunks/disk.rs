@@ -61,15 +61,15 @@ pub trait FileObserver: Send + Sync + 'static {
 }
 
 pub(super) struct Disk {
-    witness: Option<Arc<dyn FileObserver>>,
+    observer: Option<Arc<dyn FileObserver>>,
     #[cfg(test)]
     pub(super) faults: faults::Faults,
 }
 
 impl Disk {
-    pub(super) fn new(witness: Option<Arc<dyn FileObserver>>) -> Self {
+    pub(super) fn new(observer: Option<Arc<dyn FileObserver>>) -> Self {
         Self {
-            witness,
+            observer,
             #[cfg(test)]
             faults: faults::Faults::default(),
         }
@@ -87,8 +87,8 @@ impl Disk {
     }
 
     fn notify_observer(&self, what: impl FnOnce(&dyn FileObserver)) {
-        if let Some(witness) = &self.witness {
-            what(&**witness);
+        if let Some(observer) = &self.observer {
+            what(&**observer);
         }
     }
 
@@ -96,7 +96,7 @@ impl Disk {
     pub(super) fn create(&self, path: &Path) -> io::Result<File> {
         self.ask(Call::Create)?;
         let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-        self.notify_observer(|witness| witness.created(path));
+        self.notify_observer(|observer| observer.created(path));
         Ok(file)
     }
 
@@ -108,21 +108,21 @@ impl Disk {
     pub(super) fn sync_file(&self, file: &File, path: &Path) -> io::Result<()> {
         self.ask(Call::SyncFile)?;
         file.sync_data()?;
-        self.notify_observer(|witness| witness.file_synced(path));
+        self.notify_observer(|observer| observer.file_synced(path));
         Ok(())
     }
 
     pub(super) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.ask(Call::Rename)?;
         fs::rename(from, to)?;
-        self.notify_observer(|witness| witness.renamed(from, to));
+        self.notify_observer(|observer| observer.renamed(from, to));
         Ok(())
     }
 
     pub(super) fn sync_directory(&self, path: &Path) -> io::Result<()> {
         self.ask(Call::SyncDirectory)?;
         File::open(path)?.sync_all()?;
-        self.notify_observer(|witness| witness.directory_synced(path));
+        self.notify_observer(|observer| observer.directory_synced(path));
         Ok(())
     }
 

@@ -13,12 +13,12 @@ use std::sync::{Condvar, Mutex, PoisonError};
 #[derive(Default)]
 pub(super) struct GroupSync {
     state: Mutex<State>,
-    turned: Condvar,
+    sync_finished: Condvar,
 }
 
 #[derive(Default)]
 struct State {
-    asked: u64,
+    requested: u64,
     done: u64,
     running: bool,
     broken: bool,
@@ -37,8 +37,8 @@ impl GroupSync {
     /// Returns when a run of `sync` that began after this call has succeeded.
     pub(super) fn run(&self, sync: impl Fn() -> io::Result<()>) -> Result<(), SyncFailure> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        state.asked += 1;
-        let ticket = state.asked;
+        state.requested += 1;
+        let ticket = state.requested;
         loop {
             if state.broken {
                 return Err(SyncFailure::Elsewhere);
@@ -47,11 +47,11 @@ impl GroupSync {
                 return Ok(());
             }
             if state.running {
-                state = self.turned.wait(state).unwrap_or_else(PoisonError::into_inner);
+                state = self.sync_finished.wait(state).unwrap_or_else(PoisonError::into_inner);
                 continue;
             }
             state.running = true;
-            let served = state.asked;
+            let served = state.requested;
             drop(state);
             let result = sync();
             state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
@@ -60,7 +60,7 @@ impl GroupSync {
                 Ok(()) => state.done = served,
                 Err(_) => state.broken = true,
             }
-            self.turned.notify_all();
+            self.sync_finished.notify_all();
             if let Err(source) = result {
                 return Err(SyncFailure::Here(source));
             }
@@ -104,7 +104,7 @@ mod tests {
                     group.run(sync).unwrap();
                 });
             }
-            while group.state.lock().unwrap().asked < 8 {
+            while group.state.lock().unwrap().requested < 8 {
                 std::thread::yield_now();
             }
             release.send(()).unwrap();

@@ -88,13 +88,13 @@ impl Partition {
     }
 }
 
-pub(super) struct Held {
+pub(super) struct ChunkIndex {
     partitions: Box<[Mutex<Partition>]>,
     /// Grows whenever a copy leaves the index.
     departures: AtomicU64,
 }
 
-impl Held {
+impl ChunkIndex {
     pub(super) fn new() -> Self {
         Self { partitions: (0..PARTITIONS).map(|_| Mutex::default()).collect(), departures: AtomicU64::new(0) }
     }
@@ -302,7 +302,7 @@ mod tests {
         /// Compares membership, order, pages of any size, sums and digests with a plain map.
         #[test]
         fn the_index_agrees_with_a_plain_map(steps in steps(), limit in 1..5_usize) {
-            let held = Held::new();
+            let held = ChunkIndex::new();
             let mut model: BTreeMap<[u8; 32], (u32, u32)> = BTreeMap::new();
             for step in steps {
                 match step {
@@ -350,7 +350,7 @@ mod tests {
 
     #[test]
     fn an_existing_copy_counts_as_put_when_the_store_opened() {
-        let held = Held::new();
+        let held = ChunkIndex::new();
         held.fill(7, vec![(id(7, 2), 10, Seconds(5)), (id(7, 1), 11, Seconds(4))]);
         assert_eq!(held.quiet_for(&id(7, 1), 90), Some(Duration::from_secs(90)));
         held.note_put(id(7, 1), 11, Seconds(4), 80);
@@ -361,7 +361,7 @@ mod tests {
     /// With 100,000 chunks, a status must take under a second and a proof under five. This test's limit is far lower.
     #[test]
     fn summarising_a_hundred_thousand_chunks_is_fast() {
-        let held = Held::new();
+        let held = ChunkIndex::new();
         for number in 0..100_000_u32 {
             let id = ChunkId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes());
             held.note_put(id, 1 << 20, Seconds(number), 0);

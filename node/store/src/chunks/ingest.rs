@@ -5,7 +5,7 @@
 //! bytes in any pieces ─► [up to 1 MiB held] ─► chunk 0, chunk 1, … ─► finish: SHA-256, length
 //!                                           │ the first one is held against the declared type before it is given on
 //! ```
-//! A resumed upload uses a new [`Cutter`] that gets the same bytes from the beginning. It produces the same chunks,
+//! A resumed upload uses a new [`Chunker`] that gets the same bytes from the beginning. It produces the same chunks,
 //! which the store already has. If the client does not resend those bytes, the ingress node reads its own copies.
 
 use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
@@ -21,7 +21,7 @@ pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 
 /// What the client declares before it uploads an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Declared {
+pub struct DeclaredImage {
     /// Length of the whole image.
     pub bytes: u64,
     pub content_type: ContentType,
@@ -31,7 +31,7 @@ pub struct Declared {
 
 /// The length and digests of a completely received image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Whole {
+pub struct ReceivedImage {
     pub bytes: u64,
     pub chunks: u32,
     /// SHA-256 of the bytes as received.
@@ -71,8 +71,8 @@ pub enum IngestError {
 }
 
 /// Splits one image into chunks. Buffers at most one chunk, and zeroes the buffer on drop.
-pub struct Cutter {
-    declared: Declared,
+pub struct Chunker {
+    declared: DeclaredImage,
     held: Zeroizing<Vec<u8>>,
     bytes: u64,
     chunks: u32,
@@ -81,12 +81,12 @@ pub struct Cutter {
     refused: bool,
 }
 
-impl Cutter {
+impl Chunker {
     /// Starts an upload.
     ///
     /// # Errors
     /// Fails if the declared length is 0 or too large.
-    pub fn new(declared: Declared) -> Result<Self, IngestError> {
+    pub fn new(declared: DeclaredImage) -> Result<Self, IngestError> {
         match declared.bytes {
             0 => Err(IngestError::Empty),
             bytes if bytes > IMAGE_BYTES_MAX => Err(IngestError::TooLarge { bytes }),
@@ -149,7 +149,7 @@ impl Cutter {
     ///
     /// # Errors
     /// Fails if the image is too short or its digest differs. The chunks produced so far are then garbage.
-    pub fn finish(self, sha256: Option<[u8; 32]>) -> Result<Whole, IngestError> {
+    pub fn finish(self, sha256: Option<[u8; 32]>) -> Result<ReceivedImage, IngestError> {
         if self.refused {
             return Err(IngestError::Refused);
         }
@@ -161,7 +161,7 @@ impl Cutter {
             return Err(IngestError::OtherDigest);
         }
         let export_sha256 = self.export_sha256.map(|hasher| hasher.finalize().into());
-        Ok(Whole { bytes: self.bytes, chunks: self.chunks, sha256: found, export_sha256 })
+        Ok(ReceivedImage { bytes: self.bytes, chunks: self.chunks, sha256: found, export_sha256 })
     }
 
     fn cut<E: From<IngestError>>(&mut self, chunk: &mut impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {

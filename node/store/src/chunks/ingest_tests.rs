@@ -11,13 +11,17 @@ fn jpeg(bytes: usize) -> Vec<u8> {
     image
 }
 
-fn declared(image: &[u8]) -> Declared {
-    Declared { bytes: image.len() as u64, content_type: ContentType::Jpeg, sha256: Some(Sha256::digest(image).into()) }
+fn declared(image: &[u8]) -> DeclaredImage {
+    DeclaredImage {
+        bytes: image.len() as u64,
+        content_type: ContentType::Jpeg,
+        sha256: Some(Sha256::digest(image).into()),
+    }
 }
 
 /// Feeds `image` to a cutter, cycling through the sizes in `pieces`.
-fn cut(declared: Declared, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8>>, Whole), IngestError> {
-    let mut cutter = Cutter::new(declared)?;
+fn cut(declared: DeclaredImage, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8>>, ReceivedImage), IngestError> {
+    let mut cutter = Chunker::new(declared)?;
     let chunks = std::cell::RefCell::new(Vec::new());
     let keep = |chunk: &[u8]| {
         chunks.borrow_mut().push(chunk.to_vec());
@@ -69,7 +73,7 @@ proptest! {
 #[test]
 fn wrong_lengths_are_refused() {
     let image = jpeg(MIB + 10);
-    let told = |bytes| Declared { bytes, ..declared(&image) };
+    let told = |bytes| DeclaredImage { bytes, ..declared(&image) };
     assert_eq!(cut(told(0), &image, &[9_999]).unwrap_err(), IngestError::Empty);
     assert_eq!(
         cut(told(IMAGE_BYTES_MAX + 1), &image, &[9_999]).unwrap_err(),
@@ -84,10 +88,10 @@ fn wrong_lengths_are_refused() {
 #[test]
 fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
     let image = jpeg(5_000);
-    let wrong = Declared { sha256: Some([1; 32]), ..declared(&image) };
+    let wrong = DeclaredImage { sha256: Some([1; 32]), ..declared(&image) };
     assert_eq!(cut(wrong, &image, &[100]).unwrap_err(), IngestError::OtherDigest);
     for (at_the_end, taken) in [(Some([1; 32]), false), (declared(&image).sha256, true), (None, true)] {
-        let mut cutter = Cutter::new(Declared { sha256: None, ..declared(&image) }).unwrap();
+        let mut cutter = Chunker::new(DeclaredImage { sha256: None, ..declared(&image) }).unwrap();
         cutter.push(&image, |_| Ok::<_, IngestError>(())).unwrap();
         assert_eq!(cutter.finish(at_the_end).is_ok(), taken);
     }
@@ -98,7 +102,7 @@ fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
 fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     let mut image = jpeg(3 * MIB);
     image[..8].copy_from_slice(b"\x89PNG\r\n\x1a\n");
-    let mut cutter = Cutter::new(declared(&image)).unwrap();
+    let mut cutter = Chunker::new(declared(&image)).unwrap();
     let pushed = cutter.push(&image, |_| -> Result<(), IngestError> { panic!("a chunk was given on") });
     let other = IngestError::OtherType { declared: ContentType::Jpeg, found: Some(ContentType::Png) };
     assert_eq!(pushed, Err(other));
@@ -112,7 +116,7 @@ fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
 
 /// The cutter returns the chunk callback's error unchanged, and ends the upload.
 #[test]
-fn a_store_that_refuses_ends_the_upload() {
+fn upload_fails_when_the_store_refuses_a_chunk() {
     #[derive(Debug, PartialEq)]
     struct Full;
     impl From<IngestError> for Full {
@@ -121,7 +125,7 @@ fn a_store_that_refuses_ends_the_upload() {
         }
     }
     let image = jpeg(MIB);
-    let mut cutter = Cutter::new(declared(&image)).unwrap();
+    let mut cutter = Chunker::new(declared(&image)).unwrap();
     assert_eq!(cutter.push(&image, |_| Err(Full)), Err(Full));
     assert_eq!(cutter.finish(None), Err(IngestError::Refused));
 }
@@ -131,7 +135,7 @@ fn a_dicom_preamble_is_kept_and_its_export_has_a_digest() {
     for bytes in [140, MIB + 500] {
         let mut image = jpeg(bytes);
         image[128..132].copy_from_slice(b"DICM");
-        let dicom = Declared { content_type: ContentType::Dicom, ..declared(&image) };
+        let dicom = DeclaredImage { content_type: ContentType::Dicom, ..declared(&image) };
         let (chunks, whole) = cut(dicom, &image, &[333_333]).unwrap();
         assert!(chunks.concat() == image, "bytes are kept exactly");
         let mut exported = image.clone();
@@ -139,7 +143,7 @@ fn a_dicom_preamble_is_kept_and_its_export_has_a_digest() {
         let digest: [u8; 32] = Sha256::digest(&exported).into();
         assert!(exported != image && whole.export_sha256 == Some(digest));
 
-        let zeroed = Declared { sha256: Some(digest), ..dicom };
+        let zeroed = DeclaredImage { sha256: Some(digest), ..dicom };
         assert_eq!(cut(zeroed, &exported, &[333_333]).unwrap().1.export_sha256, None);
         let as_jpeg = declared(&image);
         assert!(matches!(cut(as_jpeg, &image, &[333_333]), Err(IngestError::OtherType { .. })));

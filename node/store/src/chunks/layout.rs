@@ -14,7 +14,7 @@
 
 use super::checks;
 use super::error::OpenStoreError;
-use super::held::{Held, Seconds};
+use super::held::{ChunkIndex, Seconds};
 use crate::storage::fs::{FsError, create_dir_durably, read_bounded, sync_dir, write_durably};
 use crate::storage::lock::DirectoryLock;
 use plantao_domain::{ChunkId, StoreIncarnation};
@@ -36,7 +36,7 @@ pub(super) struct Layout {
 
 /// The findings of the scan that opens a chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Found {
+pub struct OpenFindings {
     /// Whether the directory got a new incarnation, because it is new or was damaged. Earlier receipts no longer count.
     pub is_new: bool,
     /// Files of an interrupted write that were removed.
@@ -51,7 +51,7 @@ pub struct Found {
 pub(super) struct Prepared {
     pub(super) lock: DirectoryLock,
     pub(super) incarnation: StoreIncarnation,
-    pub(super) found: Found,
+    pub(super) found: OpenFindings,
 }
 
 impl Layout {
@@ -104,7 +104,7 @@ impl Layout {
     }
 
     /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
-    pub(super) fn is_meant(&self) -> bool {
+    pub(super) fn is_chunk_directory(&self) -> bool {
         [self.incarnation(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
     }
 
@@ -119,12 +119,12 @@ impl Layout {
 
     /// Locks the directory, creates any missing parts, and reads or creates its incarnation.
     pub(super) fn prepare(&self, entropy: &dyn Entropy) -> Result<Prepared, OpenStoreError> {
-        let mut found = Found::default();
+        let mut found = OpenFindings::default();
         create_dir_durably(&self.root).map_err(OpenStoreError::Directory)?;
         let lock = DirectoryLock::acquire(&self.root.join("lock")).map_err(OpenStoreError::Lock)?;
         let incarnation = match self.read_incarnation()? {
             // If a partition is missing, the old receipts promise lost chunks, so the directory needs a new incarnation.
-            Some(incarnation) if self.is_whole() => incarnation,
+            Some(incarnation) if self.has_all_partitions() => incarnation,
             _ => {
                 found.is_new = true;
                 let incarnation = StoreIncarnation::from_bytes(random(entropy));
@@ -141,10 +141,10 @@ impl Layout {
 
     /// Whether the directory still has this incarnation and all its partitions.
     pub(super) fn is_intact_incarnation(&self, incarnation: StoreIncarnation) -> bool {
-        matches!(self.read_incarnation(), Ok(Some(here)) if here == incarnation) && self.is_whole()
+        matches!(self.read_incarnation(), Ok(Some(here)) if here == incarnation) && self.has_all_partitions()
     }
 
-    fn is_whole(&self) -> bool {
+    fn has_all_partitions(&self) -> bool {
         (0..=u8::MAX).all(|number| self.partition(number).is_dir())
     }
 
@@ -188,7 +188,12 @@ impl Layout {
     }
 
     /// Fills the index from file names and sizes alone. A chunk's bytes are verified whenever they are read.
-    pub(super) fn list_into(&self, held: &Held, now: Seconds, found: &mut Found) -> Result<(), OpenStoreError> {
+    pub(super) fn list_into(
+        &self,
+        held: &ChunkIndex,
+        now: Seconds,
+        found: &mut OpenFindings,
+    ) -> Result<(), OpenStoreError> {
         for number in 0..=u8::MAX {
             let ages = self.read_checks(number, found);
             let entries = self.list_partition(number, &ages, now, found).map_err(OpenStoreError::Directory)?;
@@ -197,7 +202,7 @@ impl Layout {
         Ok(())
     }
 
-    fn read_checks(&self, number: u8, found: &mut Found) -> BTreeMap<ChunkId, Seconds> {
+    fn read_checks(&self, number: u8, found: &mut OpenFindings) -> BTreeMap<ChunkId, Seconds> {
         match read_bounded(&self.checks(number), checks::FILE_BYTES_MAX) {
             Ok(bytes) => match checks::decode(number, &bytes) {
                 Some(entries) => return entries.into_iter().collect(),
@@ -214,7 +219,7 @@ impl Layout {
         number: u8,
         ages: &BTreeMap<ChunkId, Seconds>,
         now: Seconds,
-        found: &mut Found,
+        found: &mut OpenFindings,
     ) -> Result<Vec<(ChunkId, u32, Seconds)>, FsError> {
         let path = self.partition(number);
         let failed = |source| FsError::Io { operation: "list", path: self.partition(number), source };

@@ -100,7 +100,7 @@ pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<
     // Prefer more sites to more media: one fire destroys both copies at a site, but two similar disks seldom fail together.
     for sites in (SITES_MIN..=sites.min(copies)).rev() {
         for media in (1..=media.min(rules.media).min(copies).max(1)).rev() {
-            let wanted = Wanted { copies, sites, media, off_site: rules.off_site_min };
+            let wanted = PlacementTarget { copies, sites, media, off_site: rules.off_site_min };
             if let Some(set) = first_set(&ranked, &wanted) {
                 return Ok(set.iter().map(|candidate| candidate.node).collect());
             }
@@ -110,7 +110,7 @@ pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<
     Err(Refusal::TooFewSites { sites: 1 })
 }
 
-struct Wanted {
+struct PlacementTarget {
     copies: usize,
     sites: usize,
     media: usize,
@@ -130,8 +130,8 @@ fn distinct<'a>(set: &[&'a Candidate], of: impl Fn(&'a Candidate) -> &'a String)
 }
 
 /// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
-fn first_set<'a>(ranked: &[&'a Candidate], wanted: &Wanted) -> Option<Vec<&'a Candidate>> {
-    fn extend<'a>(set: &mut Vec<&'a Candidate>, rest: &[&'a Candidate], wanted: &Wanted) -> bool {
+fn first_set<'a>(ranked: &[&'a Candidate], wanted: &PlacementTarget) -> Option<Vec<&'a Candidate>> {
+    fn extend<'a>(set: &mut Vec<&'a Candidate>, rest: &[&'a Candidate], wanted: &PlacementTarget) -> bool {
         let missing = wanted.copies - set.len();
         let off_site = set.iter().filter(|candidate| candidate.is_off_site).count();
         let can_still = off_site + missing >= wanted.off_site

@@ -148,7 +148,7 @@ fn copies_are_balanced_and_few_move() {
 }
 
 #[test]
-fn a_rule_that_cannot_be_kept_is_named() {
+fn placement_error_names_the_rule_that_cannot_be_met() {
     let refusal = |nodes: &[Candidate], rules: &Rules| place(b"key", nodes, rules).unwrap_err();
     let one_site = [candidate(1, 1, 0, 0, false), candidate(2, 1, 0, 0, true)];
     assert_eq!(refusal(&one_site, &Rules::default()), Refusal::TooFewSites { sites: 1 });

@@ -8,7 +8,7 @@
 //! A call runs to its end even if the caller gives up, so a put is never left half done. Each waiting caller holds one
 //! chunk, so memory is bounded by the number of callers, and the callers limit that number themselves.
 
-use super::directory::{ChunkDirectory, Presence, Receipt, Removal};
+use super::directory::{ChunkDirectory, Receipt, Removal, RemovalFacts};
 use super::error::{GetError, PutError, RemoveError};
 use bytes::Bytes;
 use plantao_domain::ChunkId;
@@ -75,7 +75,7 @@ impl ChunkStore {
     pub async fn remove(
         &self,
         id: ChunkId,
-        allows: impl FnOnce(&Presence) -> bool + Send + 'static,
+        allows: impl FnOnce(&RemovalFacts) -> bool + Send + 'static,
     ) -> Result<Removal, RemoveError> {
         let removed = self.on_worker(&self.writers, move |directory| directory.remove(id, allows)).await;
         removed.unwrap_or(Err(RemoveError::Stopped))

@@ -10,7 +10,7 @@
 
 mod child;
 
-pub use child::{ThumbnailProcess, Thumbnailer, Turn, serve};
+pub use child::{ThumbnailPermit, ThumbnailProcess, Thumbnailer, serve};
 
 use super::content_type::ContentType;
 use zeroize::Zeroizing;
@@ -72,7 +72,7 @@ fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
     encode(&from_png(image)?.0)
 }
 
-fn encode(small: &Small) -> Result<Vec<u8>, ThumbnailError> {
+fn encode(small: &RgbImage) -> Result<Vec<u8>, ThumbnailError> {
     let side = |pixels: u32| u16::try_from(pixels).map_err(|_| ThumbnailError::Encode);
     let mut out = Vec::new();
     jpeg_encoder::Encoder::new(&mut out, QUALITY)
@@ -82,13 +82,13 @@ fn encode(small: &Small) -> Result<Vec<u8>, ThumbnailError> {
 }
 
 /// A downscaled image: three bytes per pixel, rows from the top.
-struct Small {
+struct RgbImage {
     width: u32,
     height: u32,
     rgb: Vec<u8>,
 }
 
-fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
+fn from_jpeg(image: &[u8]) -> Result<RgbImage, ThumbnailError> {
     let options = DecoderOptions::default().jpeg_set_out_colorspace(ColorSpace::RGB).jpeg_set_max_scans(SCANS_MAX);
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(image), options);
     decoder.decode_headers().map_err(|_| ThumbnailError::Decode)?;
@@ -131,14 +131,16 @@ impl JpegFrame {
 }
 
 /// Returns the downscaled pixels without rotating them, and their EXIF orientation.
-fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
+fn from_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
     let limits = png::Limits { bytes: usize::try_from(DECODED_BYTES_MAX).unwrap_or(usize::MAX) };
     let mut decoder = png::Decoder::new_with_limits(std::io::Cursor::new(image), limits);
     decoder.set_transformations(png::Transformations::normalize_to_color8());
     decoder.set_ignore_text_chunk(true);
     decoder.set_ignore_iccp_chunk(true);
     let mut reader = decoder.read_info().map_err(|_| ThumbnailError::Decode)?;
-    let (width, height, is_interlaced) = (reader.info().width, reader.info().height, reader.info().interlaced);
+    let width = reader.info().width;
+    let height = reader.info().height;
+    let is_interlaced = reader.info().interlaced;
     if u64::from(width) * u64::from(height) > PIXELS_MAX {
         return Err(ThumbnailError::TooLarge);
     }
@@ -248,13 +250,13 @@ impl Downscaler {
     }
 
     /// `None` if rows are missing.
-    fn finish(self) -> Option<Small> {
+    fn finish(self) -> Option<RgbImage> {
         let complete = self.rgb.len() == self.target_width as usize * self.target_height as usize * 3;
-        complete.then_some(Small { width: self.target_width, height: self.target_height, rgb: self.rgb })
+        complete.then_some(RgbImage { width: self.target_width, height: self.target_height, rgb: self.rgb })
     }
 }
 
-impl Small {
+impl RgbImage {
     /// Undoes an EXIF orientation (1 to 8).
     fn upright(self, orientation: u8) -> Self {
         let (w, h) = (self.width as usize, self.height as usize);

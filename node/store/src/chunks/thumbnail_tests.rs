@@ -70,7 +70,7 @@ impl Seen {
 }
 
 #[test]
-fn a_photograph_becomes_small_and_keeps_its_look() {
+fn thumbnail_is_smaller_and_resembles_the_photograph() {
     for is_progressive in [false, true] {
         let image = jpeg(1_600, 900, None, is_progressive);
         let seen = Seen::of(&thumbnail(ContentType::Jpeg, &image).unwrap());

@@ -80,7 +80,8 @@ fn encrypt_long(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -> [u8;
 }
 
 fn decrypt_long(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8], tag: &[u8; TAG_BYTES]) -> Result<(), Damaged> {
-    let (bound_to, tag) = (long::Aad::from(bound_to), long::Tag::from(*tag));
+    let bound_to = long::Aad::from(bound_to);
+    let tag = long::Tag::from(*tag);
     let decrypted = long_key(key).open_in_place_separate_tag(zero(), bound_to, tag, body, 0..);
     decrypted.map(drop).map_err(|_| Damaged)
 }

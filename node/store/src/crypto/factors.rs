@@ -31,7 +31,7 @@ pub struct Secrets {
 }
 
 impl Secrets {
-    /// Hashes the password. Blocks for tens of milliseconds, like [`Self::fits`].
+    /// Hashes the password. Blocks for tens of milliseconds, like [`Self::matches_password`].
     pub fn new(password: &str, salt: [u8; 16], authenticator: Vec<u8>) -> Self {
         Self { salt, hash: hash(&Zeroizing::new(compose(password)), &salt), authenticator }
     }
@@ -44,7 +44,7 @@ impl Secrets {
 
     /// Checks a password. Some stored hashes were made without joining accents, so the password is also tried as typed.
     /// The number of hashes depends only on the input, so the timing reveals nothing about the account.
-    pub fn fits(&self, password: &str) -> bool {
+    pub fn matches_password(&self, password: &str) -> bool {
         let fits = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));
         let composed = Zeroizing::new(compose(password));
         fits(&composed) | (*composed != password && fits(password))
@@ -57,7 +57,8 @@ impl Secrets {
 }
 
 fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
-    let (parameters, mut hash) = (Params::new(MEMORY_KIB, PASSES, 1, None).expect("the constants are valid"), [0; 32]);
+    let parameters = Params::new(MEMORY_KIB, PASSES, 1, None).expect("the constants are valid");
+    let mut hash = [0; 32];
     Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters)
         .hash_password_into(password.as_bytes(), salt, &mut hash)
         .expect("a request holds no 4 GiB");
@@ -114,9 +115,12 @@ mod tests {
         let forms = ["maçã verde na janela", "mac\u{327}a\u{303} verde na janela"];
         for chosen in forms {
             let secrets = Secrets::new(chosen, [1; 16], Vec::new());
-            assert!(forms.iter().all(|typed| secrets.fits(typed)) && !secrets.fits("maca verde na janela"));
+            assert!(
+                forms.iter().all(|typed| secrets.matches_password(typed))
+                    && !secrets.matches_password("maca verde na janela")
+            );
             let older = Secrets { salt: [1; 16], hash: hash(chosen, &[1; 16]), authenticator: Vec::new() };
-            assert!(older.fits(chosen));
+            assert!(older.matches_password(chosen));
         }
     }
 

@@ -18,18 +18,18 @@ impl Generations {
     /// Derives the newest version of a stored key. The result also decrypts the frames of every earlier version.
     pub(super) fn newest(self: &Arc<Self>, stored: DataKey) -> DataKey {
         let Some(version) = self.0.keys().next_back().copied() else { return stored };
-        let family = Arc::new(Family { stored, generations: Arc::clone(self) });
+        let family = Arc::new(KeyVersions { stored, generations: Arc::clone(self) });
         family.version(version).expect("the generation is there")
     }
 }
 
 /// All versions of one owner's key.
-pub(super) struct Family {
+pub(super) struct KeyVersions {
     stored: DataKey,
     generations: Arc<Generations>,
 }
 
-impl Family {
+impl KeyVersions {
     /// `None` if no rotation has made that version.
     pub(super) fn version(self: &Arc<Self>, version: u32) -> Option<DataKey> {
         let material = if version == self.stored.version() {

@@ -92,7 +92,7 @@ pub struct Keyring {
     cluster: ClusterId,
     entropy: SharedEntropy,
     uniq: UniqSource,
-    levels: RwLock<Levels>,
+    levels: RwLock<KeyHierarchy>,
     /// The version of the data keys that encrypt new content. A cached key of another version is a cache miss.
     generation: AtomicU32,
     recent: [RwLock<Shard>; SHARDS],
@@ -101,7 +101,7 @@ pub struct Keyring {
 
 /// The wrapped keys from the replicated state, and those of them that were unwrapped.
 #[derive(Default)]
-struct Levels {
+struct KeyHierarchy {
     /// Holds two root keys during a rotation. The newest epoch's frame names the root key in use.
     roots: Vec<RootKey>,
     epoch_frames: BTreeMap<u32, Sealed>,
@@ -344,7 +344,7 @@ impl Keyring {
     }
 }
 
-impl Levels {
+impl KeyHierarchy {
     fn root(&self) -> Option<&RootKey> {
         match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(&frame.0)) {
             Some(Ok((id, _))) => self.roots.iter().find(|root| root.id() == id),
@@ -379,11 +379,11 @@ fn tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
 /// needs no write lock.
 #[derive(Default)]
 struct Shard {
-    keys: HashMap<KeyId, Recent>,
+    keys: HashMap<KeyId, CachedKey>,
     ring: VecDeque<KeyId>,
 }
 
-struct Recent {
+struct CachedKey {
     owner: KeyOwner,
     key: Arc<DataKey>,
     used: AtomicBool,
@@ -409,7 +409,7 @@ impl Shard {
                 }
             }
         }
-        if self.keys.insert(id, Recent { owner, key, used: AtomicBool::new(false) }).is_none() {
+        if self.keys.insert(id, CachedKey { owner, key, used: AtomicBool::new(false) }).is_none() {
             self.ring.push_back(id);
         }
     }

@@ -12,7 +12,7 @@
 //! supplies it, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
 
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
-use super::generations::Family;
+use super::generations::KeyVersions;
 use hkdf::Hkdf;
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::{ClusterId, KeyId, NodeId, PatientId, UnitId};
@@ -217,7 +217,7 @@ pub struct DataKey {
     enc: Hkdf<Sha256>,
     identity: Zeroizing<[u8; 32]>,
     /// Derives the other versions of the owner's key, in a cluster that has rotated its keys.
-    family: Option<Arc<Family>>,
+    family: Option<Arc<KeyVersions>>,
 }
 
 impl DataKey {
@@ -241,7 +241,7 @@ impl DataKey {
         Self { id: KeyId::from_bytes(id), version, enc: self::schedule(&enc), material, identity, family: None }
     }
 
-    pub(super) fn in_family(self, family: Arc<Family>) -> Self {
+    pub(super) fn in_family(self, family: Arc<KeyVersions>) -> Self {
         Self { family: Some(family), ..self }
     }
 
@@ -296,7 +296,7 @@ pub fn seal(key: &DataKey, context: &Context<'_>, plaintext: &[u8], uniq: &[u8; 
     frame.extend_from_slice(key.id.as_bytes());
     frame.extend_from_slice(&key.version.to_be_bytes());
     frame.extend_from_slice(uniq);
-    let mut bound = Bound::new(&frame, context);
+    let mut bound = AssociatedData::new(&frame, context);
     let secrets = message_secrets(key, &bound);
     frame.extend_from_slice(secrets.commitment());
     bound.set_commitment(secrets.commitment());
@@ -330,13 +330,18 @@ pub(super) fn open_in_place(key: &DataKey, context: &Context<'_>, frame: &mut [u
     debug_assert!(!context.kind.is_padded());
     let parts = Parts::split(frame)?;
     let (secrets, bound) = unlock(key, context, &parts)?;
-    let (tag, body) = (parts.tag, HEAD_BYTES..HEAD_BYTES + parts.ciphertext.len());
+    let tag = parts.tag;
+    let body = HEAD_BYTES..HEAD_BYTES + parts.ciphertext.len();
     aead::decrypt(secrets.key(), bound.aad(), &mut frame[body.clone()], &tag).map_err(|_| OpenError::Damaged)?;
     Ok(body)
 }
 
 /// Verifies a frame's kind, key and commitment, and returns the message key and associated data that decrypt its body.
-fn unlock(key: &DataKey, context: &Context<'_>, parts: &Parts<'_>) -> Result<(MessageSecrets, Bound), OpenError> {
+fn unlock(
+    key: &DataKey,
+    context: &Context<'_>,
+    parts: &Parts<'_>,
+) -> Result<(MessageSecrets, AssociatedData), OpenError> {
     if parts.kind != context.kind {
         return Err(OpenError::OtherKind { expected: context.kind, found: parts.kind });
     }
@@ -345,7 +350,7 @@ fn unlock(key: &DataKey, context: &Context<'_>, parts: &Parts<'_>) -> Result<(Me
     if parts.key_id != key.id || parts.key_version != key.version {
         return Err(OpenError::OtherKey { found: parts.key_id, version: parts.key_version });
     }
-    let mut bound = Bound::new(parts.header, context);
+    let mut bound = AssociatedData::new(parts.header, context);
     let secrets = message_secrets(key, &bound);
     if !bool::from(secrets.commitment().as_slice().ct_eq(parts.commitment)) {
         return Err(OpenError::Commitment);
@@ -413,7 +418,7 @@ impl MessageSecrets {
     }
 }
 
-fn message_secrets(key: &DataKey, bound: &Bound) -> MessageSecrets {
+fn message_secrets(key: &DataKey, bound: &AssociatedData) -> MessageSecrets {
     let mut secrets = MessageSecrets([0; 64]);
     expand(&key.enc, &[SEAL_LABEL, &bound.digest()], &mut secrets.0);
     secrets
@@ -459,7 +464,7 @@ impl<'a> Parts<'a> {
 
 /// A message's associated data: header, room for the commitment, and context. It stays on the stack unless the object's id is
 /// long, because one is built for every row.
-struct Bound {
+struct AssociatedData {
     inline: [u8; INLINE_BYTES],
     spilled: Vec<u8>,
     length: usize,
@@ -467,7 +472,7 @@ struct Bound {
 
 const INLINE_BYTES: usize = 384;
 
-impl Bound {
+impl AssociatedData {
     fn new(header: &[u8], context: &Context<'_>) -> Self {
         let mut bound = Self { inline: [0; INLINE_BYTES], spilled: Vec::new(), length: 0 };
         bound.push(header);

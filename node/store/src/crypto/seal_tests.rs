@@ -157,7 +157,7 @@ fn every_flipped_bit_of_a_frame_is_refused() {
 
 /// Every field of the context is authenticated, so a frame decrypts only in its own context.
 #[test]
-fn a_moved_frame_is_refused() {
+fn ciphertext_is_refused_in_another_context() {
     let here = context(Kind::Record);
     let frame = seal(&key(1), &here, b"content", &[2; 32]);
     let patient = PatientId::from_bytes([0xa1; 16]);
@@ -186,7 +186,9 @@ fn a_moved_frame_is_refused() {
 fn different_contexts_have_different_encodings() {
     let forms: Vec<Vec<u8>> = [b"".as_slice(), &[0], &[0, 0], &[7; 300], &[7; 65_534], &[7; 65_535], &[7; 65_536]]
         .into_iter()
-        .map(|object| Bound::new(&[0; HEADER_BYTES], &Context { object, ..context(Kind::StateRow) }).aad().to_vec())
+        .map(|object| {
+            AssociatedData::new(&[0; HEADER_BYTES], &Context { object, ..context(Kind::StateRow) }).aad().to_vec()
+        })
         .collect();
     for (i, form) in forms.iter().enumerate() {
         for other in &forms[i + 1..] {

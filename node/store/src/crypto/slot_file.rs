@@ -9,7 +9,9 @@
 //! would still decrypt them. This module neither interprets nor decrypts a slot.
 
 use super::slots::{SLOT_BYTES, Slot, SlotError};
-use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably, write_over};
+use crate::storage::fs::{
+    FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, write_durably,
+};
 use plantao_message::text;
 use std::path::{Path, PathBuf};
 
@@ -158,7 +160,8 @@ impl SlotFile {
 }
 
 fn replace(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
-    if path.metadata().is_ok_and(|file| file.len() == bytes.len() as u64) && write_over(path, 0, bytes).is_ok() {
+    if path.metadata().is_ok_and(|file| file.len() == bytes.len() as u64) && overwrite_in_place(path, 0, bytes).is_ok()
+    {
         return Ok(());
     }
     wipe(path);
@@ -168,7 +171,7 @@ fn replace(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
 /// Overwrites a file with zeros. Ignores errors, because a bad sector must not prevent replacing a slot.
 fn wipe(path: &Path) {
     if let Ok(file) = path.metadata() {
-        let _ = write_over(path, 0, &vec![0; file.len().min(SLOT_BYTES_READ_MAX) as usize]);
+        let _ = overwrite_in_place(path, 0, &vec![0; file.len().min(SLOT_BYTES_READ_MAX) as usize]);
     }
 }
 

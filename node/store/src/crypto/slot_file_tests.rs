@@ -3,7 +3,7 @@
 use super::*;
 use crate::crypto::keys::RootKey;
 use crate::crypto::slot_source::SlotSecret;
-use crate::crypto::slots::{PassphraseCost, SlotPlace};
+use crate::crypto::slots::{PassphraseCost, SlotOwner};
 use plantao_domain::{ClusterId, NodeId};
 use plantao_node_base::entropy::SystemEntropy;
 use std::fs;
@@ -11,7 +11,7 @@ use std::os::unix::fs::PermissionsExt;
 use zeroize::Zeroizing;
 
 fn slot(serial: u64) -> Slot {
-    let place = SlotPlace { cluster: ClusterId::from_bytes([1; 16]), node: NodeId(1), serial };
+    let place = SlotOwner { cluster: ClusterId::from_bytes([1; 16]), node: NodeId(1), serial };
     let secret = SlotSecret::Key(Zeroizing::new([1; 32]));
     let root = RootKey::generate(&SystemEntropy);
     Slot::seal_root(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()

@@ -188,12 +188,12 @@ impl SlotError {
 /// A wrapped root or storage key. It is not secret by itself, but an attacker who has it can try passphrases offline.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Slot {
-    head: Head,
+    head: SlotHeader,
     frame: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Head {
+struct SlotHeader {
     purpose: SlotPurpose,
     secret: SecretKind,
     cost: PassphraseCost,
@@ -205,7 +205,7 @@ struct Head {
 
 /// The node that a slot belongs to, and the slot's serial number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct SlotPlace {
+pub struct SlotOwner {
     pub cluster: ClusterId,
     pub node: NodeId,
     /// Starts at 1 and grows with each replacement. Of two valid copies, the one with the higher serial is newer.
@@ -216,7 +216,7 @@ impl Slot {
     /// Wraps the root key for one unit.
     pub fn seal_root(
         root: &RootKey,
-        place: SlotPlace,
+        place: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
@@ -227,7 +227,7 @@ impl Slot {
     /// Wraps a node's storage key.
     pub fn seal_storage(
         key: &StorageKey,
-        place: SlotPlace,
+        place: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
@@ -243,7 +243,7 @@ impl Slot {
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        let place = SlotPlace { cluster, node: NodeId(0), serial: 1 };
+        let place = SlotOwner { cluster, node: NodeId(0), serial: 1 };
         let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: phrase.bytes() };
         Self::seal_with(SlotPurpose::Recovery, &root.to_bytes(), place, secret, cost, entropy)
     }
@@ -275,8 +275,8 @@ impl Slot {
         self.head.secret
     }
 
-    pub fn place(&self) -> SlotPlace {
-        SlotPlace { cluster: self.head.cluster, node: self.head.node, serial: self.head.serial }
+    pub fn place(&self) -> SlotOwner {
+        SlotOwner { cluster: self.head.cluster, node: self.head.node, serial: self.head.serial }
     }
 
     /// Encodes the slot as [`SLOT_BYTES`] bytes, for a file or for the replicated recovery slot.
@@ -317,14 +317,14 @@ impl Slot {
         else {
             return Err(damaged(SlotDamage::Length(bytes.len())));
         };
-        let head = Head::decode(head).ok_or(damaged(SlotDamage::Head))?;
+        let head = SlotHeader::decode(head).ok_or(damaged(SlotDamage::Head))?;
         Ok(Self { head, frame: frame.to_vec() })
     }
 
     fn seal(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
-        place: SlotPlace,
+        place: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
@@ -335,14 +335,14 @@ impl Slot {
     fn seal_with(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
-        place: SlotPlace,
+        place: SlotOwner,
         secret: Secret<'_>,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        let SlotPlace { cluster, node, serial } = place;
+        let SlotOwner { cluster, node, serial } = place;
         let salt = random(entropy);
-        let head = Head { purpose, secret: secret.kind, cost, salt, cluster, node, serial };
+        let head = SlotHeader { purpose, secret: secret.kind, cost, salt, cluster, node, serial };
         let frame = seal(&head.wrapping_key(secret)?, &head.context(&head.encode()), key, &random(entropy));
         Ok(Self { head, frame })
     }
@@ -406,7 +406,7 @@ impl<'a> Secret<'a> {
     }
 }
 
-impl Head {
+impl SlotHeader {
     fn encode(&self) -> [u8; HEAD_BYTES] {
         let mut bytes = [0; HEAD_BYTES];
         let mut at = 0;

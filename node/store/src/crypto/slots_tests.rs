@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);
 const NODE: NodeId = NodeId(2);
-const PLACE: SlotPlace = SlotPlace { cluster: CLUSTER, node: NODE, serial: 1 };
+const PLACE: SlotOwner = SlotOwner { cluster: CLUSTER, node: NODE, serial: 1 };
 const ENTROPY: &SystemEntropy = &SystemEntropy;
 
 fn passphrase(text: &str) -> SlotSecret {

@@ -43,7 +43,7 @@ impl StorageSeal {
 
     /// Switches rows to the compact form as soon as `levels` reports that the directory has reached format level 6.
     #[must_use]
-    pub fn following(self, levels: Arc<Levels>) -> Self {
+    pub fn with_levels(self, levels: Arc<Levels>) -> Self {
         Self { levels: Some(levels), ..self }
     }
 
@@ -154,11 +154,11 @@ mod tests {
     #[test]
     fn rows_switch_to_the_compact_form_at_its_level_and_stay_bound_to_their_key() {
         let levels = Arc::new(Levels::unmarked(LEVEL_6));
-        let storage = sealing(1, 1, 1).following(Arc::clone(&levels));
+        let storage = sealing(1, 1, 1).with_levels(Arc::clone(&levels));
         let seal = || RowSeal::seal(&storage, b"patient/1", b"value");
-        levels.reach(LEVEL_6 - 1).unwrap();
+        levels.mark_reached(LEVEL_6 - 1).unwrap();
         let full = seal();
-        levels.reach(LEVEL_6).unwrap();
+        levels.mark_reached(LEVEL_6).unwrap();
         let light = seal();
         assert_eq!([full.len(), light.len()], [5 + 106, 5 + 33]);
         assert_ne!(light, seal());

@@ -19,14 +19,14 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{mpsc, oneshot, watch};
 
-pub use segment::{Cut, JournalError};
+pub use segment::{JournalError, TruncatedTail};
 
 /// Maximum number of entries that wait for the writer.
 const QUEUE_MAX: usize = 4096;
 
 /// A read to record. The journal assigns its sequence number.
 #[derive(Clone, Debug)]
-pub struct Read {
+pub struct ReadEvent {
     pub actor: Actor,
     pub at: ClusterTime,
     pub object: Object,
@@ -104,7 +104,7 @@ impl Journal {
     }
 
     /// Describes the damaged tail that was truncated when the journal was opened, if any.
-    pub fn cut(&self) -> Option<Cut> {
+    pub fn cut(&self) -> Option<TruncatedTail> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner).cut()
     }
 
@@ -117,7 +117,7 @@ impl Journal {
     ///
     /// # Errors
     /// See [`NoteError`]: the read must be refused.
-    pub async fn note(&self, read: Read) -> Result<(), NoteError> {
+    pub async fn note(&self, read: ReadEvent) -> Result<(), NoteError> {
         let (answer, synced) = oneshot::channel();
         self.queue.send(writer::Request { read, answer }).await.map_err(|_| NoteError::Broken)?;
         synced.await.map_err(|_| NoteError::Broken)?

@@ -16,10 +16,11 @@
 //! The journal's id has a checksum. With a damaged id no note would decrypt, and the node would drop them all as a torn tail.
 //! Trying the id on the notes cannot replace the checksum, because a journal may be empty.
 
-use super::Read;
+use super::ReadEvent;
 use crate::crypto::JournalSeal;
 use crate::storage::fs::{
-    FsError, create_dir_durably, read_bounded, remove_durably, rename_durably, sync_dir, write_durably, write_over,
+    FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
+    write_durably,
 };
 use plantao_domain::JournalId;
 use plantao_domain::audit::ReadNote;
@@ -77,7 +78,7 @@ struct Segment {
 }
 
 /// The segment that new notes are appended to.
-struct Open {
+struct OpenSegment {
     file: File,
     /// The file's length, including the preallocated space.
     bytes: u64,
@@ -85,12 +86,12 @@ struct Open {
 
 /// The damaged tail that was truncated from the last segment when the journal was opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Cut {
+pub struct TruncatedTail {
     /// The sequence of the last note that was kept.
     pub after: u64,
     pub bytes: u64,
     /// Whether the tail contained a complete note. That suggests corruption, because a crash seldom leaves one.
-    pub had_whole: bool,
+    pub had_complete_note: bool,
 }
 
 pub(super) struct Segments {
@@ -98,13 +99,13 @@ pub(super) struct Segments {
     seal: JournalSeal,
     bytes_max: u64,
     segments: VecDeque<Segment>,
-    open: Option<Open>,
+    open: Option<OpenSegment>,
     recent: VecDeque<ReadNote>,
     last: u64,
     /// The sequence of the last note on disk when the journal was opened.
     found: u64,
     broken: bool,
-    cut: Option<Cut>,
+    cut: Option<TruncatedTail>,
 }
 
 fn segment_path(directory: &Path, first: u64) -> PathBuf {
@@ -236,19 +237,20 @@ impl Segments {
             }
             let file = OpenOptions::new().write(true).open(&path).map_err(JournalError::Open)?;
             file.set_len(whole as u64).map_err(JournalError::Open)?;
-            let (after, had_whole) = (self.last + notes.len() as u64, contains_valid_frame(lost));
+            let after = self.last + notes.len() as u64;
+            let had_complete_note = contains_valid_frame(lost);
             // A torn entry's read was never answered, but a corrupted entry's may have been. The two look alike, so always warn.
             tracing::warn!(
                 after,
                 bytes = lost.len(),
-                had_whole,
+                had_whole = had_complete_note,
                 "the end of the journal of reads was no whole note and is cut"
             );
-            self.cut = Some(Cut { after, bytes: lost.len() as u64, had_whole });
+            self.cut = Some(TruncatedTail { after, bytes: lost.len() as u64, had_complete_note });
         }
         if is_last {
             // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
-            write_over(&path, 0, kept).map_err(JournalError::File)?;
+            overwrite_in_place(&path, 0, kept).map_err(JournalError::File)?;
         }
         self.last += notes.len() as u64;
         self.segments.push_back(Segment { path, first, last: self.last, bytes: whole as u64 });
@@ -257,7 +259,8 @@ impl Segments {
     }
 
     fn decode(&self, bytes: &[u8], first: u64) -> (Vec<ReadNote>, usize) {
-        let (mut notes, mut rest) = (Vec::new(), bytes);
+        let mut notes = Vec::new();
+        let mut rest = bytes;
         while let Some((head, body)) = rest.split_first_chunk::<8>() {
             let [l0, l1, l2, l3, c0, c1, c2, c3] = *head;
             let length = u32::from_be_bytes([l0, l1, l2, l3]);
@@ -290,7 +293,7 @@ impl Segments {
         self.last
     }
 
-    pub(super) fn cut(&self) -> Option<Cut> {
+    pub(super) fn cut(&self) -> Option<TruncatedTail> {
         self.cut
     }
 
@@ -307,7 +310,8 @@ impl Segments {
         if sequence <= self.found {
             return Ok(());
         }
-        let (mut moved, mut from) = (Vec::new(), self.found);
+        let mut moved = Vec::new();
+        let mut from = self.found;
         loop {
             let notes = self.after(from, usize::MAX)?;
             let Some(last) = notes.last() else { break };
@@ -332,7 +336,8 @@ impl Segments {
         write_durably(&self.directory.join(TRAIL_POSITION_FILE), behind_text(sequence).as_bytes())
             .map_err(JournalError::File)?;
         finish_renumbering(&self.directory, sequence)?;
-        let (found, moved_count) = (self.found, moved.len());
+        let found = self.found;
+        let moved_count = moved.len();
         tracing::warn!(
             found,
             trail = sequence,
@@ -347,7 +352,7 @@ impl Segments {
     }
 
     /// Appends notes with one write and one sync. After an error the journal stays broken.
-    pub(super) fn append<'a>(&mut self, reads: impl Iterator<Item = &'a Read>) -> Result<(), ()> {
+    pub(super) fn append<'a>(&mut self, reads: impl Iterator<Item = &'a ReadEvent>) -> Result<(), ()> {
         let appended = self.try_append(reads);
         if appended.is_err() {
             self.broken = true;
@@ -355,7 +360,7 @@ impl Segments {
         appended.map_err(|_| ())
     }
 
-    fn try_append<'a>(&mut self, reads: impl Iterator<Item = &'a Read>) -> io::Result<()> {
+    fn try_append<'a>(&mut self, reads: impl Iterator<Item = &'a ReadEvent>) -> io::Result<()> {
         if self.open.is_none() || self.segments.back().is_none_or(|segment| segment.bytes >= SEGMENT_BYTES) {
             self.start_segment()?;
         }
@@ -401,7 +406,7 @@ impl Segments {
         if self.segments.back().is_none_or(|segment| segment.first != first) {
             self.segments.push_back(Segment { path, first, last: self.last, bytes: 0 });
         }
-        self.open = Some(Open { file, bytes: 0 });
+        self.open = Some(OpenSegment { file, bytes: 0 });
         Ok(())
     }
 

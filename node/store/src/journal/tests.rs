@@ -24,8 +24,8 @@ fn storage_seal() -> Arc<StorageSeal> {
     }))
 }
 
-fn read(n: u8) -> Read {
-    Read {
+fn read(n: u8) -> ReadEvent {
+    ReadEvent {
         actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None, through: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
@@ -92,7 +92,7 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
         let kept = journal.after(0, 100).unwrap();
         assert!(kept.len() < 10 && kept.len() == cut * 10 / good.len(), "cut at {cut}: {} kept", kept.len());
-        assert!(journal.cut().is_none_or(|it| !it.had_whole && it.after == kept.len() as u64), "cut at {cut}");
+        assert!(journal.cut().is_none_or(|it| !it.had_complete_note && it.after == kept.len() as u64), "cut at {cut}");
         assert_eq!(
             journal.cut().is_none(),
             cut.is_multiple_of(good.len() / 10),
@@ -107,7 +107,7 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
             assert!(journal.after(0, 100).unwrap().len() < 10, "flip at {at} went unseen");
             // A crash leaves no complete notes after a bad one. Such notes mean corruption, which `plantaod verify` reports.
             let is_last = at >= good.len() / 10 * 9;
-            assert_eq!(journal.cut().map(|it| it.had_whole), Some(!is_last), "flip at {at}");
+            assert_eq!(journal.cut().map(|it| it.had_complete_note), Some(!is_last), "flip at {at}");
         }
     }
 }
@@ -178,7 +178,7 @@ async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up(
     std::fs::write(&last, flipped).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
     assert_eq!(journal.backlog().borrow().written, 6_000);
-    assert!(journal.cut().is_some_and(|cut| cut.after == 6_000 && !cut.had_whole));
+    assert!(journal.cut().is_some_and(|cut| cut.after == 6_000 && !cut.had_complete_note));
 }
 
 #[tokio::test]

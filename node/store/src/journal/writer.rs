@@ -1,7 +1,7 @@
 //! The journal's writer thread. All entries that queue up during one sync share the next one.
 
 use super::segment::Segments;
-use super::{Backlog, NoteError, Read};
+use super::{Backlog, NoteError, ReadEvent};
 use plantao_node_base::work::Worker;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 const GROUP_MAX: usize = 1024;
 
 pub(super) struct Request {
-    pub(super) read: Read,
+    pub(super) read: ReadEvent,
     pub(super) answer: oneshot::Sender<Result<(), NoteError>>,
 }
 

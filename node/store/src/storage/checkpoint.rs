@@ -45,7 +45,7 @@ pub struct Record {
 
 /// The result of reading the checkpoint file.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum LoadedCheckpoint {
     Missing,
     /// No slot is valid.
     Damaged,
@@ -73,19 +73,19 @@ impl Checkpoint {
     }
 
     /// Reads the file, taking the newer valid slot.
-    pub(crate) fn read(path: &Path) -> Result<Found, FsError> {
+    pub(crate) fn read(path: &Path) -> Result<LoadedCheckpoint, FsError> {
         let bytes = match read_bounded(path, 2 * SLOT_BYTES as u64) {
             Ok(bytes) => bytes,
-            Err(error) if error.is_not_found() => return Ok(Found::Missing),
-            Err(FsError::TooLarge { .. } | FsError::NotAFile { .. }) => return Ok(Found::Damaged),
+            Err(error) if error.is_not_found() => return Ok(LoadedCheckpoint::Missing),
+            Err(FsError::TooLarge { .. } | FsError::NotAFile { .. }) => return Ok(LoadedCheckpoint::Damaged),
             Err(error) => return Err(error),
         };
         let slots = [bytes.get(..SLOT_BYTES), bytes.get(SLOT_BYTES..)];
         let newest = slots.into_iter().flatten().filter_map(decode).max_by_key(|(sequence, _)| *sequence);
         Ok(match newest {
-            None => Found::Damaged,
+            None => LoadedCheckpoint::Damaged,
             Some((sequence, record)) => {
-                Found::Valid(Box::new(Self { file: open(path)?, path: path.to_owned(), sequence, record }))
+                LoadedCheckpoint::Valid(Box::new(Self { file: open(path)?, path: path.to_owned(), sequence, record }))
             }
         })
     }
@@ -186,9 +186,9 @@ mod tests {
 
     fn read(path: &Path) -> Option<Record> {
         match Checkpoint::read(path).unwrap() {
-            Found::Valid(checkpoint) => Some(checkpoint.record().clone()),
-            Found::Damaged => None,
-            Found::Missing => panic!("missing"),
+            LoadedCheckpoint::Valid(checkpoint) => Some(checkpoint.record().clone()),
+            LoadedCheckpoint::Damaged => None,
+            LoadedCheckpoint::Missing => panic!("missing"),
         }
     }
 

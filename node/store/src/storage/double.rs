@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::fs::{FsError, read_bounded, write_durably, write_over};
+use super::fs::{FsError, overwrite_in_place, read_bounded, write_durably};
 
 const FORMAT: u32 = 1;
 const SLOT_STRIDE: usize = 16 * 1024;
@@ -84,7 +84,7 @@ impl<T: Serialize + DeserializeOwned> DoubleFile<T> {
         }
         if self.sequence.is_some() {
             bytes.resize(bytes.len().next_multiple_of(BLOCK), 0);
-            write_over(&self.path, offset(sequence) as u64, &bytes)?;
+            overwrite_in_place(&self.path, offset(sequence) as u64, &bytes)?;
         } else {
             bytes.resize(2 * SLOT_STRIDE, 0);
             write_durably(&self.path, &bytes)?;

@@ -72,7 +72,7 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
 ///
 /// After a failed sync, the kernel marks the unwritten pages as clean and keeps serving them from memory. A later process then
 /// reads bytes that the next power cut loses. Another sync does not save them; only a rewrite does.
-pub fn write_over(path: &Path, from: u64, bytes: &[u8]) -> Result<(), FsError> {
+pub fn overwrite_in_place(path: &Path, from: u64, bytes: &[u8]) -> Result<(), FsError> {
     let file = OpenOptions::new().write(true).open(path).map_err(failed("open", path))?;
     file.write_all_at(bytes, from).map_err(failed("write", path))?;
     file.sync_all().map_err(failed("sync", path))

@@ -28,12 +28,12 @@ pub struct NodeIdentity {
     /// Whether this node may hold the root key.
     pub keyed: bool,
     /// The format level that the cluster was raised to, or `None` at the first level.
-    pub raised: Option<Raised>,
+    pub raised: Option<LevelMark>,
 }
 
 /// The mark that records a format level above the first in a data directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Raised {
+pub struct LevelMark {
     /// At least 2.
     pub level: u32,
     /// The version of the program that wrote the mark, and therefore supports that level.
@@ -81,7 +81,7 @@ impl IdentityError {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Line {
+struct IdentityLine {
     format: u32,
     cluster: String,
     cluster_name: String,
@@ -141,7 +141,7 @@ impl NodeIdentity {
     ///
     /// # Errors
     /// See [`IdentityError`]; `Damaged` if the level does not increase, which is a bug in the caller.
-    pub fn begin_level(&self, path: &Path, raised: Raised) -> Result<Self, IdentityError> {
+    pub fn begin_level(&self, path: &Path, raised: LevelMark) -> Result<Self, IdentityError> {
         if raised.level <= self.level() {
             return Err(IdentityError::Damaged);
         }
@@ -151,7 +151,7 @@ impl NodeIdentity {
     }
 
     fn encode(&self) -> Vec<u8> {
-        let line = Line {
+        let line = IdentityLine {
             format: if self.raised.is_some() { FORMAT } else { FORMAT_FIRST },
             cluster: self.cluster.to_string(),
             cluster_name: self.cluster_name.clone(),
@@ -184,10 +184,10 @@ fn decode(bytes: &[u8]) -> Result<NodeIdentity, IdentityError> {
         Some(found) => return Err(IdentityError::Format { found }),
         None => return Err(IdentityError::Damaged),
     }
-    let line: Line = serde_json::from_str(json).map_err(|_| IdentityError::Damaged)?;
+    let line: IdentityLine = serde_json::from_str(json).map_err(|_| IdentityError::Damaged)?;
     let raised = match (line.format, line.level, line.program) {
         (FORMAT_FIRST, None, None) => None,
-        (FORMAT, Some(level), Some(program)) if level > LEVEL_FIRST => Some(Raised { level, program }),
+        (FORMAT, Some(level), Some(program)) if level > LEVEL_FIRST => Some(LevelMark { level, program }),
         _ => return Err(IdentityError::Damaged),
     };
     Ok(NodeIdentity {
@@ -244,7 +244,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         identity().create(&path).unwrap();
-        let to = |level| Raised { level, program: "0.2.0".to_owned() };
+        let to = |level| LevelMark { level, program: "0.2.0".to_owned() };
         assert!(identity().begin_level(&path, to(1)).is_err());
         let next = identity().begin_level(&path, to(2)).unwrap();
         assert_eq!((NodeIdentity::load(&path).unwrap(), next.level(), identity().level()), (next.clone(), 2, 1));
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn every_truncation_and_flipped_bit_is_detected() {
-        let raised = Some(Raised { level: 2, program: "0.2.0".to_owned() });
+        let raised = Some(LevelMark { level: 2, program: "0.2.0".to_owned() });
         for good in [identity().encode(), NodeIdentity { raised, ..identity() }.encode()] {
             damaged(&good);
         }

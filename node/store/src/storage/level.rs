@@ -6,7 +6,7 @@
 
 pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
-use super::identity::{IdentityError, NodeIdentity, Raised};
+use super::identity::{IdentityError, LevelMark, NodeIdentity};
 use plantao_message::{Phrase, code, text};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -119,7 +119,7 @@ impl Levels {
     ///
     /// # Errors
     /// See [`LevelError`]. After an error the node must apply no entry.
-    pub fn reach(&self, level: u32) -> Result<(), LevelError> {
+    pub fn mark_reached(&self, level: u32) -> Result<(), LevelError> {
         self.check(level)?;
         self.mark(level)?;
         self.reached.fetch_max(level, Ordering::Release);
@@ -134,14 +134,14 @@ impl Levels {
         let Some((path, identity)) = &self.place else { return Ok(()) };
         let mut identity = identity.lock().unwrap_or_else(PoisonError::into_inner);
         if level > identity.level() {
-            let raised = Raised { level, program: PROGRAM.to_owned() };
+            let raised = LevelMark { level, program: PROGRAM.to_owned() };
             *identity = identity.begin_level(path, raised).map_err(LevelError::Note)?;
             tracing::info!(level, "this directory is marked with the cluster's format level; older programs refuse it");
         }
         Ok(())
     }
 
-    fn marked(&self) -> Option<Raised> {
+    fn marked(&self) -> Option<LevelMark> {
         let (_, identity) = self.place.as_ref()?;
         identity.lock().unwrap_or_else(PoisonError::into_inner).raised.clone()
     }
@@ -169,11 +169,11 @@ mod tests {
         identity.create(&path).unwrap();
         let before = std::fs::read(&path).unwrap();
         let levels = |max| Levels::of(max, path.clone(), NodeIdentity::load(&path).unwrap());
-        levels(2).reach(1).unwrap();
+        levels(2).mark_reached(1).unwrap();
         assert_eq!(std::fs::read(&path).unwrap(), before, "the first level leaves no mark: older programs go on");
-        assert!(matches!(levels(1).reach(2), Err(LevelError::TooOld { level: 2, newest: 1, .. })));
+        assert!(matches!(levels(1).mark_reached(2), Err(LevelError::TooOld { level: 2, newest: 1, .. })));
         assert_eq!(std::fs::read(&path).unwrap(), before, "nothing is marked that cannot be read here");
-        levels(u32::MAX).reach(2).unwrap();
+        levels(u32::MAX).mark_reached(2).unwrap();
         assert_eq!((levels(2).newest(), levels(u32::MAX).newest()), (2, LEVEL_NEWEST));
         levels(2).check_mark().unwrap();
         let refused = levels(1).check_mark().unwrap_err();

@@ -14,11 +14,11 @@ use super::checkpoint::{self, Checkpoint, Owner, Record};
 use super::fs::{FsError, create_dir_durably, remove_durably, sync_dir};
 use super::row_seal::RowSeal;
 use super::snapshot::{self, PART_BYTES_MAX, Snapshots};
-use super::state::fill::{self, Cell, NoRows, OpenEngine, generation_dir, read_meta};
+use super::state::fill::{self, EngineInstance, NoRows, OpenEngine, generation_dir, read_meta};
 use super::state::rows;
 use super::state::sealed::{DISTRUST, FrozenRows, SealedState};
 use super::state::verify::{Scan, scan, scan_without_history};
-use super::state::{EngineKind, EntryId, Error, RowSource, StateMeta, StateStore, Trust};
+use super::state::{EngineKind, EntryId, Error, RowSource, StateMeta, StateStore, Verification};
 use super::threads::Threads;
 use plantao_domain::{Changes, ClusterId, MemView, NodeId, upgrade};
 use std::fs::{self, OpenOptions};
@@ -69,7 +69,7 @@ pub enum Start {
     },
     /// The existing state was set aside and rebuilt.
     Rebuilt {
-        reason: Distrust,
+        reason: RebuildReason,
         /// The last entry of the snapshot that the rows were rebuilt from. `None` if the state starts empty.
         from: Option<EntryId>,
     },
@@ -77,7 +77,7 @@ pub enum Start {
 
 /// Why a state directory is not trusted.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Distrust {
+pub enum RebuildReason {
     /// There are engine directories, or a snapshot, but no CHECKPOINT.
     #[error("the checkpoint file is missing")]
     CheckpointMissing,
@@ -159,7 +159,7 @@ pub enum OpenError {
 
 /// The files that a start found in the state directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Findings {
+pub(crate) struct DirectoryFindings {
     checkpoint: FoundCheckpoint,
     /// The numbers of the engine directories, in ascending order.
     generations: Vec<u64>,
@@ -181,7 +181,7 @@ pub(crate) enum Plan {
     Create,
     /// Scan the generation that the record names, and trust it if the scan matches.
     Verify(Record),
-    Rebuild(Distrust),
+    Rebuild(RebuildReason),
     RefuseForeign {
         cluster: ClusterId,
         node: NodeId,
@@ -192,13 +192,13 @@ pub(crate) enum Plan {
 }
 
 /// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
-pub(crate) fn plan(found: &Findings, owner: &Owner) -> Plan {
+pub(crate) fn plan(found: &DirectoryFindings, owner: &Owner) -> Plan {
     let record = match &found.checkpoint {
         FoundCheckpoint::Missing if found.generations.is_empty() && !found.has_snapshot => {
             return Plan::Create;
         }
-        FoundCheckpoint::Missing => return Plan::Rebuild(Distrust::CheckpointMissing),
-        FoundCheckpoint::Damaged => return Plan::Rebuild(Distrust::CheckpointDamaged),
+        FoundCheckpoint::Missing => return Plan::Rebuild(RebuildReason::CheckpointMissing),
+        FoundCheckpoint::Damaged => return Plan::Rebuild(RebuildReason::CheckpointDamaged),
         FoundCheckpoint::Valid(record) => record,
     };
     if record.owner.cluster != owner.cluster || record.owner.node != owner.node {
@@ -208,43 +208,43 @@ pub(crate) fn plan(found: &Findings, owner: &Owner) -> Plan {
         return Plan::RefuseIncarnation { found: record.owner.incarnation };
     }
     if found.marked {
-        return Plan::Rebuild(Distrust::Marked);
+        return Plan::Rebuild(RebuildReason::Marked);
     }
     if !found.generations.contains(&record.generation) {
-        return Plan::Rebuild(Distrust::DirectoryMissing);
+        return Plan::Rebuild(RebuildReason::DirectoryMissing);
     }
     if found.openings >= OPENINGS_MAX {
-        return Plan::Rebuild(Distrust::NeverOpened { attempts: found.openings });
+        return Plan::Rebuild(RebuildReason::NeverOpened { attempts: found.openings });
     }
     Plan::Verify(record.clone())
 }
 
 /// Compares the engine's meta row with the copy in CHECKPOINT.
-fn check_meta_against_checkpoint(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
+fn check_meta_against_checkpoint(meta: &StateMeta, noted: &StateMeta) -> Result<(), RebuildReason> {
     let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
     if index(meta) < index(noted) {
-        return Err(Distrust::BehindCheckpoint { checkpoint: index(noted), found: index(meta) });
+        return Err(RebuildReason::BehindCheckpoint { checkpoint: index(noted), found: index(meta) });
     }
     let figures = |meta: &StateMeta| (meta.applied, meta.rows, meta.content, meta.chain);
     if index(meta) == index(noted) && figures(meta) != figures(noted) {
-        return Err(Distrust::OtherThanCheckpoint);
+        return Err(RebuildReason::OtherThanCheckpoint);
     }
     Ok(())
 }
 
 /// Compares the row count and content digest of a scan with the meta row.
-fn check_scan_against_meta(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
+fn check_scan_against_meta(found: &Scan, meta: &StateMeta) -> Result<(), RebuildReason> {
     if found.rows != meta.rows {
-        return Err(Distrust::Count { expected: meta.rows, found: found.rows });
+        return Err(RebuildReason::Count { expected: meta.rows, found: found.rows });
     }
     if found.content != meta.content {
-        return Err(Distrust::Content);
+        return Err(RebuildReason::Content);
     }
     Ok(())
 }
 
 /// The result of opening a directory, before its rows are verified.
-pub enum Found {
+pub enum OpenedUnverified {
     /// The state is new or rebuilt, and needs no verification.
     Opened(Opened),
     /// The meta row is read, and the rows still have to be verified.
@@ -258,7 +258,7 @@ pub struct Unverified {
     options: Options,
     record: Record,
     others: Vec<u64>,
-    cell: Arc<Cell>,
+    instance: Arc<EngineInstance>,
     sealed: Arc<SealedState>,
     defers_history: bool,
 }
@@ -268,7 +268,7 @@ pub struct Unverified {
 pub enum VerifyError {
     /// The state has to be rebuilt.
     #[error("the state is not trusted")]
-    Distrust(#[source] Distrust),
+    Distrust(#[source] RebuildReason),
     /// A file beside the rows could not be read or written.
     #[error(transparent)]
     File(#[from] FsError),
@@ -276,7 +276,7 @@ pub enum VerifyError {
 
 impl Unverified {
     /// Whether the rows are in another engine than the configured one. They must then be converted after verification.
-    pub fn is_elsewhere(&self) -> bool {
+    pub fn needs_engine_conversion(&self) -> bool {
         self.record.engine != self.options.engine
     }
 
@@ -287,7 +287,7 @@ impl Unverified {
     /// The row is damaged, so the state is too.
     pub fn level(&self) -> Result<u32, Error> {
         let key = plantao_domain::rows::level_key();
-        let value = rows::get(self.cell.engine(), &*self.options.seal, &key)?;
+        let value = rows::get(self.instance.engine(), &*self.options.seal, &key)?;
         let mut view = MemView::default();
         view.write(&Changes::from([(key.clone(), value)]));
         upgrade::level(&view).map_err(|_| Error::Damaged { prefix: key[0] })
@@ -296,7 +296,7 @@ impl Unverified {
     /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
     /// [`Snapshots::check`] while the node works.
     pub fn defer_history(&mut self) {
-        self.defers_history = !self.is_elsewhere();
+        self.defers_history = !self.needs_engine_conversion();
     }
 
     /// Reads all rows, on several threads, and the newest snapshot. Blocks until done. After success the store is usable; after
@@ -306,29 +306,33 @@ impl Unverified {
     /// The rows differ from those that were written, or a file operation fails.
     pub fn verify(self, snapshots: &Snapshots) -> Result<(), VerifyError> {
         let (trust, meta) = (self.store.trust(), self.store.meta());
-        let verified =
-            self.read_rows(&trust, &meta).map_err(VerifyError::Distrust).and_then(|()| Ok(self.tidy(snapshots)?));
+        let verified = self
+            .read_rows(&trust, &meta)
+            .map_err(VerifyError::Distrust)
+            .and_then(|()| Ok(self.remove_leftovers(snapshots)?));
         match verified {
-            Ok(()) => trust.give(),
+            Ok(()) => trust.mark_verified(),
             Err(_) => trust.refuse(),
         }
         verified
     }
 
-    fn read_rows(&self, trust: &Trust, meta: &StateMeta) -> Result<(), Distrust> {
-        let (engine, seal, failed) = (self.cell.engine(), &*self.options.seal, |error| distrust(&error));
+    fn read_rows(&self, trust: &Verification, meta: &StateMeta) -> Result<(), RebuildReason> {
+        let engine = self.instance.engine();
+        let seal = &*self.options.seal;
+        let failed = |error| distrust(&error);
         if self.defers_history
             && let Some(written) = scan_without_history(engine, seal, meta, trust).map_err(failed)?
         {
-            *self.cell.checksum() = written;
-            return self.sealed.history().begin(&self.cell, seal).map_err(failed);
+            *self.instance.checksum() = written;
+            return self.sealed.history().begin(&self.instance, seal).map_err(failed);
         }
         let found = scan(engine, seal, meta, trust).map_err(failed)?;
-        *self.cell.checksum() = found.checksum;
+        *self.instance.checksum() = found.checksum;
         check_scan_against_meta(&found, meta)
     }
 
-    fn tidy(&self, snapshots: &Snapshots) -> Result<(), FsError> {
+    fn remove_leftovers(&self, snapshots: &Snapshots) -> Result<(), FsError> {
         let dir = &self.options.dir;
         for generation in &self.others {
             // A crash left this directory behind: an interrupted snapshot installation, or a generation that was just replaced.
@@ -347,15 +351,16 @@ pub fn open(options: &Options, snapshots: &Snapshots) -> Result<Opened, OpenErro
 /// As [`open`], with the caller's engines. Tests inject faults this way, and the simulation supplies its own engine.
 pub fn open_with(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<Opened, OpenError> {
     match find(options, snapshots, Arc::clone(&engines))? {
-        Found::Opened(opened) => Ok(opened),
-        Found::Unverified(found) => finish(*found, snapshots, engines),
+        OpenedUnverified::Opened(opened) => Ok(opened),
+        OpenedUnverified::Unverified(found) => finish(*found, snapshots, engines),
     }
 }
 
 /// Verifies the state, then converts or rebuilds it if necessary. The caller must hold no other reference to the store.
 pub fn finish(found: Unverified, snapshots: &Snapshots, engines: OpenEngine) -> Result<Opened, OpenError> {
-    let (store, options) = (Arc::clone(&found.store), found.options.clone());
-    let from = found.is_elsewhere().then_some(found.record.engine);
+    let store = Arc::clone(&found.store);
+    let options = found.options.clone();
+    let from = found.needs_engine_conversion().then_some(found.record.engine);
     match found.verify(snapshots) {
         Ok(()) => {}
         Err(VerifyError::File(error)) => return Err(error.into()),
@@ -379,7 +384,7 @@ pub fn rebuild(
     options: &Options,
     snapshots: &Snapshots,
     engines: OpenEngine,
-    reason: Distrust,
+    reason: RebuildReason,
 ) -> Result<Opened, OpenError> {
     let (found, _) = inspect_directory(options, snapshots)?;
     match plan(&found, &options.owner) {
@@ -393,18 +398,21 @@ pub fn rebuild(
     }
 }
 
-fn inspect_directory(options: &Options, snapshots: &Snapshots) -> Result<(Findings, Option<Checkpoint>), OpenError> {
+fn inspect_directory(
+    options: &Options,
+    snapshots: &Snapshots,
+) -> Result<(DirectoryFindings, Option<Checkpoint>), OpenError> {
     create_dir_durably(&options.dir)?;
     let path = options.dir.join(CHECKPOINT);
     let (file, checkpoint) = match Checkpoint::read(&path)? {
-        checkpoint::Found::Missing => (None, FoundCheckpoint::Missing),
-        checkpoint::Found::Damaged => (None, FoundCheckpoint::Damaged),
-        checkpoint::Found::Valid(file) => {
+        checkpoint::LoadedCheckpoint::Missing => (None, FoundCheckpoint::Missing),
+        checkpoint::LoadedCheckpoint::Damaged => (None, FoundCheckpoint::Damaged),
+        checkpoint::LoadedCheckpoint::Valid(file) => {
             let record = file.record().clone();
             (Some(*file), FoundCheckpoint::Valid(record))
         }
     };
-    let found = Findings {
+    let found = DirectoryFindings {
         checkpoint,
         generations: generations(&options.dir)?,
         marked: options.dir.join(DISTRUST).exists(),
@@ -415,7 +423,7 @@ fn inspect_directory(options: &Options, snapshots: &Snapshots) -> Result<(Findin
 }
 
 /// Opens the state without verifying its rows. A missing or untrusted state is created or rebuilt at once.
-pub fn find(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<Found, OpenError> {
+pub fn find(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<OpenedUnverified, OpenError> {
     let (found, file) = inspect_directory(options, snapshots)?;
     let decided = plan(&found, &options.owner);
     let mut opening = Opening { options, snapshots, engines, found };
@@ -426,11 +434,11 @@ pub fn find(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Re
         }
         (Plan::Create, _) => {
             let store = opening.fresh(&StateMeta::default(), &mut NoRows)?;
-            Ok(Found::Opened(Opened { store: Arc::new(store), start: Start::Created }))
+            Ok(OpenedUnverified::Opened(Opened { store: Arc::new(store), start: Start::Created }))
         }
         (Plan::Verify(record), Some(file)) => opening.open(record, file),
-        (Plan::Verify(_), None) => opening.rebuild(Distrust::CheckpointMissing).map(Found::Opened),
-        (Plan::Rebuild(reason), _) => opening.rebuild(reason).map(Found::Opened),
+        (Plan::Verify(_), None) => opening.rebuild(RebuildReason::CheckpointMissing).map(OpenedUnverified::Opened),
+        (Plan::Rebuild(reason), _) => opening.rebuild(reason).map(OpenedUnverified::Opened),
     }
 }
 
@@ -438,50 +446,51 @@ struct Opening<'a> {
     options: &'a Options,
     snapshots: &'a Snapshots,
     engines: OpenEngine,
-    found: Findings,
+    found: DirectoryFindings,
 }
 
 impl Opening<'_> {
-    fn open(&mut self, record: Record, mut file: Checkpoint) -> Result<Found, OpenError> {
+    fn open(&mut self, record: Record, mut file: Checkpoint) -> Result<OpenedUnverified, OpenError> {
         let options = self.options;
         note_opening(&options.dir)?;
         let dir = generation_dir(&options.dir, record.generation);
-        let opened = Cell::open(&self.engines, record.engine, dir, &*options.seal).and_then(|cell| {
-            let meta = read_meta(cell.engine(), &*options.seal)?;
-            Ok((cell, meta))
+        let opened = EngineInstance::open(&self.engines, record.engine, dir, &*options.seal).and_then(|instance| {
+            let meta = read_meta(instance.engine(), &*options.seal)?;
+            Ok((instance, meta))
         });
-        let (cell, meta) = match opened {
+        let (instance, meta) = match opened {
             Ok(opened) => opened,
             Err(Error::Busy) => {
                 forget_opening(&options.dir)?;
                 return Err(OpenError::Busy);
             }
-            Err(error) => return self.rebuild(distrust(&error)).map(Found::Opened),
+            Err(error) => return self.rebuild(distrust(&error)).map(OpenedUnverified::Opened),
         };
         if let Err(reason) = check_meta_against_checkpoint(&meta, &record.meta) {
-            drop(cell);
-            return self.rebuild(reason).map(Found::Opened);
+            drop(instance);
+            return self.rebuild(reason).map(OpenedUnverified::Opened);
         }
         if record.owner != options.owner {
             file.write(Record { owner: options.owner, ..record.clone() })?;
         }
         let mut others = self.found.generations.clone();
         others.retain(|generation| *generation != record.generation);
-        let (cell, trust) = (Arc::new(cell), Trust::pending(meta.rows));
-        let sealed = Arc::new(self.store(file, Arc::clone(&cell), meta, trust));
+        let instance = Arc::new(instance);
+        let trust = Verification::pending(meta.rows);
+        let sealed = Arc::new(self.store(file, Arc::clone(&instance), meta, trust));
         let (store, options) = (sealed.clone(), options.clone());
-        Ok(Found::Unverified(Box::new(Unverified {
+        Ok(OpenedUnverified::Unverified(Box::new(Unverified {
             store,
             options,
             record,
             others,
-            cell,
+            instance,
             sealed,
             defers_history: false,
         })))
     }
 
-    fn rebuild(&mut self, reason: Distrust) -> Result<Opened, OpenError> {
+    fn rebuild(&mut self, reason: RebuildReason) -> Result<Opened, OpenError> {
         for generation in self.found.generations.clone() {
             // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
             let named = match &self.found.checkpoint {
@@ -513,7 +522,7 @@ impl Opening<'_> {
         let generation = highest.saturating_add(1);
         let options = self.options;
         let dir = generation_dir(&options.dir, generation);
-        let cell = fill::fill(&self.engines, options.engine, dir, &*options.seal, meta, rows, Threads::Several)
+        let instance = fill::fill(&self.engines, options.engine, dir, &*options.seal, meta, rows, Threads::Several)
             .map_err(OpenError::Rebuild)?;
         let record = Record {
             owner: options.owner,
@@ -525,12 +534,18 @@ impl Opening<'_> {
         let file = Checkpoint::create(&options.dir.join(CHECKPOINT), record)?;
         remove_durably(&options.dir.join(DISTRUST))?;
         forget_opening(&options.dir)?;
-        Ok(self.store(file, Arc::new(cell), meta.clone(), Trust::given()))
+        Ok(self.store(file, Arc::new(instance), meta.clone(), Verification::verified()))
     }
 
-    fn store(&self, file: Checkpoint, cell: Arc<Cell>, meta: StateMeta, trust: Trust) -> SealedState {
+    fn store(
+        &self,
+        file: Checkpoint,
+        instance: Arc<EngineInstance>,
+        meta: StateMeta,
+        trust: Verification,
+    ) -> SealedState {
         let Options { dir, engine, seal, .. } = self.options;
-        SealedState::new(dir, *engine, Arc::clone(seal), Arc::clone(&self.engines), file, (cell, meta, trust))
+        SealedState::new(dir, *engine, Arc::clone(seal), Arc::clone(&self.engines), file, (instance, meta, trust))
     }
 }
 
@@ -560,12 +575,12 @@ fn forget_opening(dir: &Path) -> Result<(), FsError> {
     remove_durably(&dir.join(OPENING))
 }
 
-fn distrust(error: &Error) -> Distrust {
+fn distrust(error: &Error) -> RebuildReason {
     match error {
-        Error::Damaged { prefix } => Distrust::Damaged { prefix: *prefix },
-        Error::Panicked { .. } => Distrust::Panicked,
-        Error::EarlierLayout => Distrust::EarlierLayout,
-        _ => Distrust::Engine,
+        Error::Damaged { prefix } => RebuildReason::Damaged { prefix: *prefix },
+        Error::Panicked { .. } => RebuildReason::Panicked,
+        Error::EarlierLayout => RebuildReason::EarlierLayout,
+        _ => RebuildReason::Engine,
     }
 }
 

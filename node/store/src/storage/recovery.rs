@@ -104,7 +104,7 @@ impl MarkerError {
 /// See [`MarkerError`].
 pub fn check(data: &DataDir) -> Result<(), MarkerError> {
     check_superseded(data)?;
-    if begun(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
+    if pending(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
 }
 
 /// Fails if a quorum recovery has left this node out of the cluster.
@@ -130,7 +130,7 @@ pub fn supersede(data: &DataDir, incarnation: u32) -> Result<(), MarkerError> {
 ///
 /// # Errors
 /// See [`MarkerError`].
-pub fn begun(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
+pub fn pending(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
     read(&data.recovery(), "recovery")
 }
 
@@ -199,7 +199,7 @@ mod tests {
             payloads: vec![vec![1, 2], vec![0xff]],
         };
         begin(&data, &recovery).unwrap();
-        assert_eq!(begun(&data).unwrap().unwrap(), recovery);
+        assert_eq!(pending(&data).unwrap().unwrap(), recovery);
         assert!(matches!(check(&data), Err(MarkerError::Unfinished)));
         let good = std::fs::read(data.recovery()).unwrap();
         for at in 0..good.len() * 8 {

@@ -66,7 +66,7 @@ pub enum Error {
         /// The number of the next part to send.
         expected: u32,
     },
-    /// See [`Snapshots::give_up`].
+    /// See [`Snapshots::cancel_builds`].
     #[error("the snapshot was given up because the node stops")]
     GivenUp,
 }
@@ -300,13 +300,13 @@ pub struct SnapshotReceiver {
     at: u64,
     /// The file offset up to which the file is synced.
     synced: u64,
-    intake: PartVerifier,
+    verifier: PartVerifier,
     seal: Arc<dyn RowSeal>,
 }
 
 impl std::fmt::Debug for SnapshotReceiver {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("SnapshotReceiver").field("next", &self.intake.next).finish()
+        f.debug_struct("SnapshotReceiver").field("next", &self.verifier.next).finish()
     }
 }
 
@@ -321,12 +321,12 @@ impl SnapshotReceiver {
             .mode(0o600)
             .open(&path)
             .map_err(failed("open", &path))?;
-        let mut intake = PartVerifier::default();
+        let mut verifier = PartVerifier::default();
         let mut at = FRAMES_AT;
         if read_id(&file).map_err(failed("read", &path))? == Some(id) {
             let mut frames = Frames { file: &file, at, next: 0 };
             while let Some(part) = frames.read(&id, &*seal).map_err(failed("read", &path))? {
-                if intake.take(&id, &part).is_none() {
+                if verifier.take(&id, &part).is_none() {
                     break;
                 }
                 at = frames.at;
@@ -335,7 +335,7 @@ impl SnapshotReceiver {
             file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(failed("write", &path))?;
         }
         file.set_len(at).map_err(failed("write", &path))?;
-        Ok(Self { id, path, file, at, synced: FRAMES_AT, intake, seal })
+        Ok(Self { id, path, file, at, synced: FRAMES_AT, verifier, seal })
     }
 
     pub fn id(&self) -> &SnapshotId {
@@ -344,17 +344,17 @@ impl SnapshotReceiver {
 
     /// The number of the next part to request from the sender.
     pub fn next_part(&self) -> u32 {
-        self.intake.next
+        self.verifier.next
     }
 
     /// Whether the end part has arrived.
     pub fn is_complete(&self) -> bool {
-        self.intake.ended
+        self.verifier.ended
     }
 
     fn start_over(&mut self) -> Result<(), Error> {
         self.file.set_len(FRAMES_AT).map_err(failed("write", &self.path))?;
-        self.intake = PartVerifier::default();
+        self.verifier = PartVerifier::default();
         (self.at, self.synced) = (FRAMES_AT, FRAMES_AT);
         Ok(())
     }
@@ -362,15 +362,15 @@ impl SnapshotReceiver {
     /// Verifies and stores one part, and ignores a duplicate. A refused part changes nothing, except that a refused end part
     /// restarts the transfer from part 0.
     pub fn take(&mut self, number: u32, part: &[u8]) -> Result<(), Error> {
-        let expected = self.intake.next;
+        let expected = self.verifier.next;
         if number < expected {
             return Ok(());
         }
         if number > expected {
             return Err(Error::OutOfOrder { expected, offered: number });
         }
-        let before = self.intake.clone();
-        if self.intake.take(&self.id, part).is_none() {
+        let before = self.verifier.clone();
+        if self.verifier.take(&self.id, part).is_none() {
             if part.first() == Some(&END) {
                 // A refused end part means that some earlier part was altered, so the transfer must start over.
                 self.start_over()?;
@@ -382,7 +382,7 @@ impl SnapshotReceiver {
         frame.extend_from_slice(&u32::try_from(sealed.len()).expect("bounded by PART_BYTES_MAX").to_be_bytes());
         frame.extend_from_slice(&sealed);
         if let Err(source) = self.file.write_all_at(&frame, self.at) {
-            self.intake = before;
+            self.verifier = before;
             return Err(failed("write", &self.path)(source));
         }
         self.at += frame.len() as u64;
@@ -571,13 +571,13 @@ impl Snapshots {
     }
 
     /// Aborts the running build at its next part and refuses later builds, so that a stopping node does not wait for a snapshot.
-    pub fn give_up(&self) {
+    pub fn cancel_builds(&self) {
         self.is_given_up.send_replace(true);
         self.hold.release();
     }
 
-    /// Waits until [`Snapshots::give_up`] is called.
-    pub async fn given_up(&self) {
+    /// Waits until [`Snapshots::cancel_builds`] is called.
+    pub async fn wait_until_cancelled(&self) {
         let _ = self.is_given_up.subscribe().wait_for(|is_given_up| *is_given_up).await;
     }
 
@@ -591,7 +591,11 @@ impl Snapshots {
     /// A node applies committed entries even before its own log has synced them. After a crash its rows can thus be ahead of its
     /// log, and Raft restarts the log after the applied index. Without a snapshot at that index, a lagging follower cannot catch
     /// up.
-    pub fn reach_log(&self, log: &WalState, store: &dyn StateStore) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
+    pub fn build_if_behind_log(
+        &self,
+        log: &WalState,
+        store: &dyn StateStore,
+    ) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
         let applied = store.meta().applied.map(|entry| entry.index);
         let is_ahead = applied > log.last.map(|entry| entry.index);
         let purged = if is_ahead { applied } else { log.purged.map(|entry| entry.index) };
@@ -622,10 +626,10 @@ impl Snapshots {
             }
             Some(frozen.part(PART_BYTES).map_err(Error::State)).filter(|rows| !rows.as_ref().is_ok_and(Vec::is_empty))
         });
-        threads.overlap(parts, |mut parts| {
+        threads.pipeline(parts, |mut parts| {
             (&mut parts).try_for_each(|rows| writer.take(writer.next_part(), &rows_part(&rows?)))
         })?;
-        let end = writer.intake.end_part();
+        let end = writer.verifier.end_part();
         let ended = writer.take(writer.next_part(), &end);
         if matches!(ended, Err(Error::Damaged { .. })) {
             // The rows do not match their meta. A start would miss that, because the stored bytes may still match their checksum.
@@ -650,9 +654,9 @@ impl Snapshots {
     /// Syncs a complete file, reads it back, and makes it the current snapshot unless the current one is newer. A file that
     /// cannot be synced or read back is removed.
     pub fn adopt(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
-        let SnapshotReceiver { path, file, intake, seal, .. } = receiver;
-        if !intake.ended {
-            return Err(Error::Incomplete { expected: intake.next });
+        let SnapshotReceiver { path, file, verifier, seal, .. } = receiver;
+        if !verifier.ended {
+            return Err(Error::Incomplete { expected: verifier.next });
         }
         let synced = file.sync_all().map_err(failed("sync", &path));
         let mut verified = match synced.and_then(|()| VerifiedSnapshot::verify(&path, &seal)) {

@@ -29,7 +29,7 @@ pub struct Record {
     count: u64,
     /// The ids of the last starts, newest first.
     ids: Vec<u32>,
-    old_copy: Option<OldCopy>,
+    old_copy: Option<RollbackEvidence>,
     /// A majority continued without entries that are committed on this node.
     #[serde(default)]
     outvoted: bool,
@@ -38,8 +38,8 @@ pub struct Record {
 /// The evidence that a data directory was rolled back to an old copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct OldCopy {
-    pub lacks: Lacks,
+pub struct RollbackEvidence {
+    pub lacks: LostData,
     /// The id of the peer that reported the rollback.
     pub told_by: u64,
 }
@@ -47,7 +47,7 @@ pub struct OldCopy {
 /// The data that a rolled-back directory has lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Lacks {
+pub enum LostData {
     /// The directory lacks a start: the node ran after the copy was made.
     Start,
     /// The directory lacks committed entries that the node once had.
@@ -61,7 +61,7 @@ pub enum Lacks {
     Vote,
 }
 
-impl Lacks {
+impl LostData {
     /// Whether entries or a vote were lost. A missing start alone may only mean that the peer heard another copy of the node
     /// first.
     pub fn is_certain(self) -> bool {
@@ -69,7 +69,7 @@ impl Lacks {
     }
 }
 
-impl fmt::Display for Lacks {
+impl fmt::Display for LostData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Start => write!(f, "the node has since been started from another copy of the directory"),
@@ -126,7 +126,7 @@ impl Starts {
     }
 
     /// Returns the evidence if the directory is known to be rolled back.
-    pub fn old_copy(&self) -> Option<OldCopy> {
+    pub fn old_copy(&self) -> Option<RollbackEvidence> {
         self.record.old_copy
     }
 
@@ -148,7 +148,7 @@ impl Starts {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn mark(&mut self, old_copy: OldCopy) -> Result<(), FsError> {
+    pub fn mark(&mut self, old_copy: RollbackEvidence) -> Result<(), FsError> {
         self.record.old_copy.get_or_insert(old_copy);
         self.file.write_twice(self.record.clone())
     }
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn starts_count_up_and_a_mark_stays_until_the_next_incarnation() {
+    fn start_count_rises_and_rollback_mark_stays_until_the_next_incarnation() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("starts");
         for start in 1..=20_u32 {
@@ -182,7 +182,7 @@ mod tests {
             assert_eq!(starts.ids().len(), (start as usize).min(START_IDS_MAX));
             assert_eq!(starts.old_copy(), None);
         }
-        let old_copy = OldCopy { lacks: Lacks::Entries { had: 9, has: 4 }, told_by: 1 };
+        let old_copy = RollbackEvidence { lacks: LostData::Entries { had: 9, has: 4 }, told_by: 1 };
         Starts::begin(&path, &identity(1), 5).unwrap().mark(old_copy).unwrap();
         let mut starts = Starts::begin(&path, &identity(1), 6).unwrap();
         assert_eq!((starts.count(), starts.old_copy(), starts.is_outvoted()), (22, Some(old_copy), false));

@@ -32,7 +32,7 @@ mod waiting;
 mod windows;
 
 pub use fill::{OpenEngine, engines};
-pub use trust::{Trust, Untrusted, Verifying};
+pub use trust::{NotVerified, Verification, VerificationProgress};
 
 /// Which engine holds the rows. Both pass the same suites and agree by digest (docs/decisions/storage.md).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
@@ -141,7 +141,7 @@ pub enum Error {
     Poisoned,
     /// The rows are not verified yet, or have failed verification.
     #[error(transparent)]
-    Untrusted(#[from] Untrusted),
+    Untrusted(#[from] NotVerified),
     /// A file beside the engine could not be read or written.
     #[error(transparent)]
     File(#[from] FsError),
@@ -175,8 +175,8 @@ pub trait StateStore: View + Send + Sync {
 
     /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::checkpointed`] is
     /// refused.
-    fn trust(&self) -> Trust {
-        Trust::given()
+    fn trust(&self) -> Verification {
+        Verification::verified()
     }
 
     /// Verifies the history rows that the start skipped. Any call that depends on complete history does so too.
@@ -232,7 +232,7 @@ pub trait Frozen: Send + Sync {
     fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error>;
 
     /// Whether concurrent writes will soon overflow the view's undo buffer, so that the reader should stop throttling.
-    fn is_pressed(&self) -> bool;
+    fn is_nearly_full(&self) -> bool;
 
     /// Reports that the view's rows do not match the count or digest in its meta. The store stops, and the next start rebuilds
     /// it.

@@ -167,7 +167,8 @@ impl Engine for FjallEngine {
 
     /// Writes tables directly. Through the journal and the memtables, each row would reach the disk twice.
     fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
-        let (mut rows, mut bytes) = (RawBatch::new(), 0);
+        let mut rows = RawBatch::new();
+        let mut bytes = 0;
         for batch in batches {
             bytes += batch.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum::<usize>();
             rows.extend(batch);
@@ -272,7 +273,7 @@ mod tests {
 
     /// The earlier layout has all rows in one tree. The caller rebuilds them from its snapshot and log.
     #[test]
-    fn a_directory_of_the_earlier_layout_is_told_apart() {
+    fn directory_with_the_earlier_layout_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let database = Database::builder(dir.path()).open().unwrap();
         database.keyspace(EARLIER, KeyspaceCreateOptions::default).unwrap().insert([1], [2]).unwrap();

@@ -14,7 +14,7 @@ use bundles::Bundles;
 use filter::KeyFilter;
 use plantao_domain::view::Order;
 use plantao_node_base::memory;
-use signposts::Signposts;
+use signposts::SeekHints;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -38,7 +38,7 @@ const BUNDLES_PER_COLLECTION: usize = 32;
 pub(crate) struct SledBase {
     database: sled::Db,
     tree: sled::Tree,
-    signposts: Signposts,
+    signposts: SeekHints,
     /// Empty in a directory that an earlier version wrote.
     filter: OnceLock<KeyFilter>,
     dir: PathBuf,
@@ -63,7 +63,7 @@ impl SledBase {
         }
         let tree = database.open_tree(TREE).map_err(EngineError::fault)?;
         let filter = KeyFilter::read(&dir.join(FILTER)).map_or_else(OnceLock::new, OnceLock::from);
-        Ok(Self { database, tree, signposts: Signposts::default(), filter, dir: dir.to_owned() })
+        Ok(Self { database, tree, signposts: SeekHints::default(), filter, dir: dir.to_owned() })
     }
 
     /// Fills a new base, as [`Engine::load`](super::state::engine::Engine::load) describes.
@@ -169,7 +169,7 @@ mod tests {
 
     /// The earlier layout has no bundles. The caller rebuilds its rows from the snapshot and the log.
     #[test]
-    fn a_directory_of_the_earlier_layout_is_told_apart() {
+    fn directory_with_the_earlier_layout_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let database = sled::Config::new().path(dir.path()).open().unwrap();
         database.insert([1], &[2]).unwrap();

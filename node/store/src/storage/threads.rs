@@ -19,7 +19,7 @@ pub enum Threads {
 
 impl Threads {
     /// Produces `items` on this thread while `work` consumes them. Production stops when `work` returns.
-    pub(crate) fn overlap<T: Send, R: Send>(
+    pub(crate) fn pipeline<T: Send, R: Send>(
         self,
         mut items: impl Iterator<Item = T>,
         work: impl FnOnce(&mut dyn Iterator<Item = T>) -> R + Send,
@@ -45,9 +45,9 @@ mod tests {
     #[test]
     fn items_arrive_in_order_and_stop_when_the_consumer_returns() {
         for threads in [Threads::One, Threads::Several] {
-            assert_eq!(threads.overlap(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
+            assert_eq!(threads.pipeline(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
             let mut made = 0;
-            let first = threads.overlap((0..1_000).inspect(|_| made += 1), |items| items.next());
+            let first = threads.pipeline((0..1_000).inspect(|_| made += 1), |items| items.next());
             assert_eq!(first, Some(0));
             assert!(made <= 2 + ITEMS_AHEAD, "{made}");
         }

@@ -28,15 +28,15 @@ impl Frozen for ThrottledScan {
     }
 
     fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error> {
-        if let Some(begun) = self.begun.filter(|_| !self.view.is_pressed()) {
+        if let Some(begun) = self.begun.filter(|_| !self.view.is_nearly_full()) {
             (self.rest)(begun.elapsed() / 2);
         }
         self.begun = Some(Instant::now());
         self.view.part(bytes_max)
     }
 
-    fn is_pressed(&self) -> bool {
-        self.view.is_pressed()
+    fn is_nearly_full(&self) -> bool {
+        self.view.is_nearly_full()
     }
 
     fn report_mismatch(&self) {
@@ -53,7 +53,7 @@ mod tests {
 
     thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
 
-    /// A slow view that reports `is_pressed` from its third part on.
+    /// A slow view that reports `is_nearly_full` from its third part on.
     struct Slow(Arc<StateMeta>, u32);
 
     impl Frozen for Slow {
@@ -67,7 +67,7 @@ mod tests {
             Ok(Vec::new())
         }
 
-        fn is_pressed(&self) -> bool {
+        fn is_nearly_full(&self) -> bool {
             self.1 >= 3
         }
 

@@ -28,13 +28,13 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::fs::{DataDir, create_dir_durably, sync_dir};
 use super::seal::PayloadSeal;
-use super::watermark::{LogIdentity, Mark, Watermark, WatermarkError};
+use super::watermark::{LogIdentity, SyncedPosition, Watermark, WatermarkError};
 use engine::{Engine, Synced};
-pub use error::{OpenWalError, Promise, WalError};
-use image::{Image, Plan};
+pub use error::{OpenWalError, WalError, WatermarkClaim};
+use image::{MemoryLog, Plan};
 pub use salvage::Salvage;
-pub use survey::{Indices, Survey};
-use writer::{Done, Job, Shared, WatermarkWriter, Writer};
+pub use survey::{DamageReport, Indices};
+use writer::{Completion, Job, Shared, WatermarkWriter, Writer};
 
 mod engine;
 mod error;
@@ -171,7 +171,7 @@ impl Drop for JoinOnDrop {
         let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
             // A callback may drop the last handle on one of the log's threads, where a join would deadlock.
-            let is_own = writer::calls_back() || thread.thread().id() == std::thread::current().id();
+            let is_own = writer::is_in_callback() || thread.thread().id() == std::thread::current().id();
             if !is_own && thread.join().is_err() {
                 tracing::error!("the raft log's thread panicked");
             }
@@ -224,7 +224,7 @@ impl Wal {
                 // The survey of intact entries runs only after a failure, so that an intact log is read only once.
                 OpenWalError::Damaged { directory, source, .. } => {
                     let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.mark());
-                    let survey = Survey::of(&directory, mark, seal.as_ref()).unwrap_or_default();
+                    let survey = DamageReport::of(&directory, mark, seal.as_ref()).unwrap_or_default();
                     OpenWalError::Damaged { directory, survey: Box::new(survey), source }
                 }
                 refusal => refusal,
@@ -242,10 +242,10 @@ impl Wal {
     ) -> Result<Self, OpenWalError> {
         let (jobs, queue) = mpsc::channel(QUEUE_JOBS_MAX);
         let shared = Arc::new(Shared {
-            image: Mutex::new(Image::new(engine.state(), options.cache_bytes)),
+            image: Mutex::new(MemoryLog::new(engine.state(), options.cache_bytes)),
             engine: RwLock::new(Some(engine)),
             seal,
-            marker: WatermarkWriter::new(watermark),
+            watermark_writer: WatermarkWriter::new(watermark),
             unfinished: AtomicUsize::new(0),
             failure: watch::Sender::new(None),
         });
@@ -269,8 +269,8 @@ impl Wal {
         entries: Vec<LogEntry>,
         synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) -> Result<(), WalError> {
-        // `Done` is created first, so that the callback runs on every return path.
-        let done = Done::new(synced);
+        // `Completion` is created first, so that the callback runs on every return path.
+        let done = Completion::new(synced);
         let mut bytes = 0;
         for LogEntry { id, payload } in &entries {
             if payload.len() > PAYLOAD_BYTES_MAX {
@@ -290,7 +290,7 @@ impl Wal {
 
     /// Saves the vote; returns after the sync of the log and of the watermark.
     pub async fn save_vote(&self, ballot: Ballot) -> Result<(), WalError> {
-        let (done, saved) = Done::waiting();
+        let (done, saved) = Completion::waiting();
         self.enqueue(|image| {
             image.save_vote(ballot)?;
             Ok(Job::Vote { ballot, done })
@@ -326,7 +326,7 @@ impl Wal {
 
     /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
     pub async fn close_file(&self) -> Result<(), WalError> {
-        let (done, closed) = Done::waiting();
+        let (done, closed) = Completion::waiting();
         self.enqueue(|_| Ok(Job::CloseFile { done })).await?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
@@ -426,18 +426,18 @@ impl Wal {
 
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
-        let (done, closed) = Done::waiting();
+        let (done, closed) = Completion::waiting();
         self.0.jobs.send(Job::Close { done }).await.map_err(|_| self.stopped())?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
 
     /// Updates the image and queues the matching disk job under one lock, so that memory and disk see the same order.
-    async fn enqueue(&self, prepare: impl FnOnce(&mut Image) -> Result<Job, WalError>) -> Result<(), WalError> {
+    async fn enqueue(&self, prepare: impl FnOnce(&mut MemoryLog) -> Result<Job, WalError>) -> Result<(), WalError> {
         let room = self.0.jobs.reserve().await.map_err(|_| self.stopped())?;
         let mut image = self.0.shared.image();
         self.0.shared.check()?;
         let job = prepare(&mut image)?;
-        self.0.shared.take_in(image, job, room);
+        self.0.shared.submit(image, job, room);
         Ok(())
     }
 
@@ -446,12 +446,12 @@ impl Wal {
     }
 }
 
-/// For `plantao_node::fuzzing`: decodes `bytes` as a `Place`, a `Ballot` and a `Run`, and encodes each again.
+/// For `plantao_node::fuzzing`: decodes `bytes` as a `RecordPosition`, a `Ballot` and a `EntryRun`, and encodes each again.
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     record::reencode(bytes)
 }
 
-/// For `plantao_node::fuzzing`: encodes ciphertext as a `Run`. The result is empty if the ciphertext is too long.
+/// For `plantao_node::fuzzing`: encodes ciphertext as a `EntryRun`. The result is empty if the ciphertext is too long.
 pub fn run(sealed: &[u8]) -> Vec<u8> {
     record::run(sealed)
 }
@@ -532,7 +532,12 @@ fn damaged(directory: &Path, source: io::Error) -> OpenWalError {
 }
 
 /// Fails if the log is behind its watermark.
-fn check_mark(engine: &Engine, mark: Mark, identity: LogIdentity, directory: &Path) -> Result<(), OpenWalError> {
+fn check_mark(
+    engine: &Engine,
+    mark: SyncedPosition,
+    identity: LogIdentity,
+    directory: &Path,
+) -> Result<(), OpenWalError> {
     fn shown(value: Option<impl fmt::Display>) -> Option<String> {
         value.map(|value| value.to_string())
     }
@@ -545,13 +550,13 @@ fn check_mark(engine: &Engine, mark: Mark, identity: LogIdentity, directory: &Pa
     };
     let state = engine.state();
     if state.vote < mark.vote {
-        return Err(behind(Promise::Vote, shown(mark.vote), shown(state.vote)));
+        return Err(behind(WatermarkClaim::Vote, shown(mark.vote), shown(state.vote)));
     }
     if state.purged < mark.purged {
-        return Err(behind(Promise::PurgedEntry, shown(mark.purged), shown(state.purged)));
+        return Err(behind(WatermarkClaim::PurgedEntry, shown(mark.purged), shown(state.purged)));
     }
     if state.last < mark.last {
-        return Err(behind(Promise::LastEntry, shown(mark.last), shown(state.last)));
+        return Err(behind(WatermarkClaim::LastEntry, shown(mark.last), shown(state.last)));
     }
     // The log must hold exactly the watermark's last entry, unless it was purged. A truncation lowers the watermark first.
     if let Some(last) = mark.last
@@ -559,7 +564,7 @@ fn check_mark(engine: &Engine, mark: Mark, identity: LogIdentity, directory: &Pa
     {
         let held = engine.id_at(last.index);
         if held != Some(last) {
-            return Err(behind(Promise::LastEntry, shown(mark.last), shown(held)));
+            return Err(behind(WatermarkClaim::LastEntry, shown(mark.last), shown(held)));
         }
     }
     Ok(())

@@ -37,7 +37,7 @@ pub struct LogIdentity {
 
 /// The log position and vote that were certainly on disk. The log may be ahead by up to a second of entries, but never behind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Mark {
+pub struct SyncedPosition {
     /// The last synced entry.
     pub last: Option<EntryId>,
     /// The last purged entry.
@@ -75,7 +75,7 @@ pub struct Watermark {
     path: PathBuf,
     identity: LogIdentity,
     sequence: u64,
-    mark: Mark,
+    mark: SyncedPosition,
     /// The slot that was damaged when the file was opened, if any.
     damaged_slot: Option<usize>,
 }
@@ -88,7 +88,7 @@ impl Watermark {
         }
         let mut bytes = vec![0; FILE_BYTES];
         if let Some(slot) = bytes.get_mut(..SLOT_BYTES) {
-            slot.copy_from_slice(&encode(identity, 0, &Mark::default()));
+            slot.copy_from_slice(&encode(identity, 0, &SyncedPosition::default()));
         }
         write_durably(path, &bytes).map_err(WatermarkError::File)?;
         Self::open(path)
@@ -129,7 +129,7 @@ impl Watermark {
     }
 
     /// Returns the last written mark.
-    pub fn mark(&self) -> Mark {
+    pub fn mark(&self) -> SyncedPosition {
         self.mark
     }
 
@@ -140,7 +140,7 @@ impl Watermark {
 
     /// Writes `mark` into the older slot and syncs it. After an error the file must not be written again: what is on
     /// disk is unknown.
-    pub fn write(&mut self, mark: Mark) -> Result<(), WatermarkError> {
+    pub fn write(&mut self, mark: SyncedPosition) -> Result<(), WatermarkError> {
         let sequence = self.sequence + 1;
         let offset = (sequence % 2) * SLOT_STRIDE as u64;
         let slot = encode(self.identity, sequence, &mark);
@@ -157,7 +157,7 @@ impl Watermark {
 struct SlotContent {
     identity: LogIdentity,
     sequence: u64,
-    mark: Mark,
+    mark: SyncedPosition,
 }
 
 enum Slot {
@@ -166,7 +166,7 @@ enum Slot {
     Valid(SlotContent),
 }
 
-fn encode(identity: LogIdentity, sequence: u64, mark: &Mark) -> [u8; SLOT_BYTES] {
+fn encode(identity: LogIdentity, sequence: u64, mark: &SyncedPosition) -> [u8; SLOT_BYTES] {
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend_from_slice(&MAGIC);
     bytes.extend_from_slice(identity.cluster.as_bytes());
@@ -244,7 +244,7 @@ fn decode(mut bytes: &[u8]) -> Option<SlotContent> {
     let [flags] = take::<1>(bytes)?;
     let (last, purged) = (entry(bytes)?, entry(bytes)?);
     let vote = Ballot { term: number(bytes)?, node: number(bytes)?, committed: flags & 8 != 0 };
-    let mark = Mark {
+    let mark = SyncedPosition {
         last: (flags & 1 != 0).then_some(last),
         purged: (flags & 2 != 0).then_some(purged),
         vote: (flags & 4 != 0).then_some(vote),
@@ -262,8 +262,8 @@ mod tests {
         LogIdentity { cluster: ClusterId::from_bytes([7; 16]), node: NodeId(3) }
     }
 
-    fn mark(index: u64) -> Mark {
-        Mark {
+    fn mark(index: u64) -> SyncedPosition {
+        SyncedPosition {
             last: Some(EntryId { term: 2, node: 1, index }),
             purged: index.checked_sub(5).map(|index| EntryId { term: 1, node: 2, index }),
             vote: Some(Ballot { term: 2, node: 1, committed: index.is_multiple_of(2) }),
@@ -275,7 +275,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("watermark");
         let mut watermark = Watermark::create(&path, identity()).unwrap();
-        assert_eq!(Watermark::open(&path).unwrap().mark(), Mark::default());
+        assert_eq!(Watermark::open(&path).unwrap().mark(), SyncedPosition::default());
         for index in 1..12 {
             watermark.write(mark(index)).unwrap();
             let read = Watermark::open(&path).unwrap();
@@ -322,7 +322,7 @@ mod tests {
             fs::write(&path, &bytes[..length]).unwrap();
             match Watermark::open(&path) {
                 // The newer slot is truncated, so the older slot's mark is used.
-                Ok(read) => assert!(length >= SLOT_STRIDE && read.mark() == Mark::default()),
+                Ok(read) => assert!(length >= SLOT_STRIDE && read.mark() == SyncedPosition::default()),
                 Err(error) => {
                     assert!(length < SLOT_STRIDE && matches!(error, WatermarkError::Damaged { .. }))
                 }

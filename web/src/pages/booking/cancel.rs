@@ -3,7 +3,7 @@
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::pages::agenda_view::View;
-use crate::pages::patient_visits::{Row, Visits, Wanted, in_unit};
+use crate::pages::patient_visits::{BookingLimits, Row, Visits, in_unit};
 use crate::pages::places::Places;
 use crate::pages::{history, patients, words};
 use crate::problem::Problem;
@@ -21,7 +21,7 @@ const SHOWN_MAX: usize = 104;
 struct Page<'a> {
     visit: &'a StaffRequest,
     fields: &'a Fields,
-    patient: patients::Found,
+    patient: patients::PatientMatch,
     rows: Vec<Row>,
     /// The number of unlisted bookings, which are in other units or too far ahead.
     left_out: usize,
@@ -55,7 +55,7 @@ fn is_chosen(fields: &Fields, booking: &v1::Appointment) -> bool {
 
 pub(in crate::pages) async fn form(visit: StaffRequest) -> Answer {
     let patient = patients::get(&visit, visit.call.fields.id("paciente")?).await?;
-    let wanted = Wanted { coming: SHOWN_MAX, past: 0, has_cancelled: false };
+    let wanted = BookingLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
     let Visits { coming: mut rows, more_coming, .. } =
         Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, wanted).await?;
     rows.retain(|row| row.booking.state() == AppointmentState::Booked);

@@ -42,7 +42,7 @@ struct Page<'a> {
     fields: &'a Fields,
     directory: Directory,
     choices: Choices,
-    patient: patients::Found,
+    patient: patients::PatientMatch,
     booking: Option<Booking>,
     series: Option<Series>,
     odd_day: Option<OddDay>,

@@ -31,14 +31,15 @@ pub(super) async fn change(visit: &StaffRequest) -> Result<String, Problem> {
         visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
     let mut slot = slot.unwrap_or_default();
     let id = appointment_id.clone();
-    let (deed, written) = if fields.has("passo") {
-        let (state, reason) = (fields.parsed("passo")?, fields.get("motivo").to_owned());
+    let (action, written) = if fields.has("passo") {
+        let state = fields.parsed("passo")?;
+        let reason = fields.get("motivo").to_owned();
         let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
         (words::state(request.state()).0, visit.cluster.change_appointment_state(request).await)
-    } else if let Some((deed, amendment)) = amendment(visit) {
+    } else if let Some((action, amendment)) = amendment(visit) {
         let request =
             v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
-        (deed, visit.cluster.amend_appointment(request).await)
+        (action, visit.cluster.amend_appointment(request).await)
     } else {
         let day: Date = fields.parsed("dia")?;
         if day != visit.zone.day(slot.start_ms) {
@@ -46,19 +47,23 @@ pub(super) async fn change(visit: &StaffRequest) -> Result<String, Problem> {
         }
         slot = with_room(visit, typed_slot(visit, day)?, &BookingSubject { patient: patient_id, moved: id.clone() })
             .await?;
-        let (slot, encaixe_reason) = (Some(slot.clone()), fields.get("encaixe").to_owned());
+        let slot = Some(slot.clone());
+        let encaixe_reason = fields.get("encaixe").to_owned();
         let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
         ("Remarcado", visit.cluster.move_appointment(request).await)
     };
     let (version, changed) = match written.map(|written| visit.note(written)) {
         Ok(written) => (written.version, written.changed),
-        Err(error) if error.code() == Some(code::STALE_VERSION) && is_done(visit, &id, seen_version, &slot).await => {
+        Err(error)
+            if error.code() == Some(code::STALE_VERSION)
+                && was_already_applied(visit, &id, seen_version, &slot).await =>
+        {
             (seen_version + 1, false)
         }
         Err(error) => return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await),
     };
     let receipt = Receipt {
-        deed: if changed { deed } else { "Já estava assim" },
+        deed: if changed { action } else { "Já estava assim" },
         booking: id.clone(),
         detail: history::time(visit, &slot),
         undo: changed.then(|| Undo::Bookings(vec![Step { booking: id, seen: version, to: seen_version }])),
@@ -68,7 +73,7 @@ pub(super) async fn change(visit: &StaffRequest) -> Result<String, Problem> {
 }
 
 /// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
-async fn is_done(visit: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
+async fn was_already_applied(visit: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
     visit.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let Ok(Some(now)) = visit.cluster.get_appointment(request).await.map(|found| found.appointment) else {
@@ -98,7 +103,9 @@ pub(super) async fn book(visit: &StaffRequest, series: &Series) -> Result<String
     crate::pages::death::check_booking(visit).await?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
-    let (mut booked, mut steps, mut taken) = (Vec::new(), Vec::new(), Vec::new());
+    let mut booked = Vec::new();
+    let mut steps = Vec::new();
+    let mut taken = Vec::new();
     let date = |slot: &v1::Slot| visit.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
     for session in &series.sessions {
         let (id, slot) = (session.id.clone(), session.slot.clone());

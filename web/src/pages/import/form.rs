@@ -48,13 +48,13 @@ fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
 }
 
 /// Returns the options of a select. If nothing is chosen yet, the first option asks for a choice.
-fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<Offer> {
-    let all = all.iter().map(|(value, caption, meaning)| Offer {
+fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<SelectOption> {
+    let all = all.iter().map(|(value, caption, meaning)| SelectOption {
         value,
         caption: (*caption).into(),
         is_chosen: Some(meaning) == present,
     });
-    present.is_none().then(Offer::unanswered).into_iter().chain(all).collect()
+    present.is_none().then(SelectOption::unanswered).into_iter().chain(all).collect()
 }
 
 /// A file or a sheet.
@@ -66,20 +66,20 @@ pub(super) struct Part<'a> {
 }
 
 /// An entry of a select.
-pub(super) struct Offer {
+pub(super) struct SelectOption {
     pub(super) value: &'static str,
     pub(super) caption: String,
     pub(super) is_chosen: bool,
 }
 
-impl Offer {
+impl SelectOption {
     fn unanswered() -> Self {
         Self { value: UNANSWERED, caption: "Escolha…".into(), is_chosen: true }
     }
 }
 
 /// A patient in the file, and the patient in the cluster who may be the same person.
-pub(super) struct Doubt<'a> {
+pub(super) struct PossibleMatch<'a> {
     pub(super) held: &'a HeldPatient,
     pub(super) decision: Option<Decision>,
 }
@@ -103,10 +103,11 @@ pub(super) fn listed(report: &ImportReport) -> impl Iterator<Item = (usize, &Fil
 }
 
 /// Returns the doubtful patients. The decided patients come first, in the order of `choices`.
-pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<Doubt<'a>> {
-    let decided = choices.decided.iter().map(|(held, decision)| Doubt { held, decision: Some(*decision) });
+pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<PossibleMatch<'a>> {
+    let decided = choices.decided.iter().map(|(held, decision)| PossibleMatch { held, decision: Some(*decision) });
     let is_open = |held: &&HeldPatient| choices.decided.iter().all(|(other, _)| other.key != held.key);
-    let open = report.held.iter().filter(is_open).take(UNDECIDED_MAX).map(|held| Doubt { held, decision: None });
+    let open =
+        report.held.iter().filter(is_open).take(UNDECIDED_MAX).map(|held| PossibleMatch { held, decision: None });
     decided.chain(open).take(DOUBTS_MAX).collect()
 }
 
@@ -194,27 +195,27 @@ impl Part<'_> {
             .filter(|_| self.file.is_read)
     }
 
-    pub(super) fn kinds(&self) -> Vec<Offer> {
-        let offer = |kind: TableKind| Offer {
+    pub(super) fn kinds(&self) -> Vec<SelectOption> {
+        let offer = |kind: TableKind| SelectOption {
             value: kind.name(),
             caption: words::table_kind(kind),
             is_chosen: Some(kind) == self.kind(),
         };
-        let unknown =
-            (self.kind().is_none() && !self.is_ignored()).then_some(Offer { value: "", ..Offer::unanswered() });
-        let ignored = Offer { value: IGNORED, caption: "(não importar)".into(), is_chosen: self.is_ignored() };
+        let unknown = (self.kind().is_none() && !self.is_ignored())
+            .then_some(SelectOption { value: "", ..SelectOption::unanswered() });
+        let ignored = SelectOption { value: IGNORED, caption: "(não importar)".into(), is_chosen: self.is_ignored() };
         unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).chain([ignored]).collect()
     }
 
     /// Returns each of the source's status words, with the statuses that it can map to.
-    pub(super) fn statuses(&self) -> Vec<(String, Vec<Offer>)> {
+    pub(super) fn statuses(&self) -> Vec<(String, Vec<SelectOption>)> {
         let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
         all.map(|it| (format!("{} ({})", it.word, words::number(it.rows)), offers(&STATUSES, it.status.as_ref())))
             .collect()
     }
 
     /// Field, label and answers of the questions about notes on cells and struck-through rows.
-    pub(super) fn marks(&self, choices: &Choices) -> Vec<(&'static str, &'static str, Vec<Offer>)> {
+    pub(super) fn marks(&self, choices: &Choices) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
         let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
         let is_unread = self.file.code == Some(plantao_client::import::Fault::MarksUnread.number());
         let all = [
@@ -226,22 +227,25 @@ impl Part<'_> {
     }
 
     /// Returns each column's title, some of its values, and its possible meanings.
-    pub(super) fn columns(&self) -> Vec<(String, String, Vec<Offer>)> {
+    pub(super) fn columns(&self) -> Vec<(String, String, Vec<SelectOption>)> {
         let Some(layout) = self.layout else { return Vec::new() };
         let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
             let is_asked = layout.questions.columns.contains(&at);
-            let offer = |meaning: Meaning| Offer {
+            let offer = |meaning: Meaning| SelectOption {
                 value: meaning.name(),
                 caption: words::meaning(meaning),
                 is_chosen: !is_asked && Some(meaning) == column.meaning,
             };
-            let kept =
-                Offer { value: "", caption: "(só guardar)".into(), is_chosen: !is_asked && column.meaning.is_none() };
+            let kept = SelectOption {
+                value: "",
+                caption: "(só guardar)".into(),
+                is_chosen: !is_asked && column.meaning.is_none(),
+            };
             // Always offer the current meaning, because a select without it would submit a different one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
             let offers = is_asked
-                .then(Offer::unanswered)
+                .then(SelectOption::unanswered)
                 .into_iter()
                 .chain([kept])
                 .chain(present.into_iter().chain(possible.iter().copied()).map(offer));
@@ -272,7 +276,7 @@ impl Part<'_> {
     }
 }
 
-impl Doubt<'_> {
+impl PossibleMatch<'_> {
     pub(super) fn place(&self) -> String {
         words::place_of_key(&self.held.key)
     }
@@ -289,8 +293,8 @@ impl Doubt<'_> {
         labels.zip(sides).map(|(label, (in_source, in_network))| (label, in_source, in_network)).collect()
     }
 
-    pub(super) fn answers(&self) -> [Offer; 3] {
-        let offer = |value, caption: &str, decision| Offer {
+    pub(super) fn answers(&self) -> [SelectOption; 3] {
+        let offer = |value, caption: &str, decision| SelectOption {
             value,
             caption: caption.into(),
             is_chosen: self.decision == decision,

@@ -1,7 +1,7 @@
 //! The page of one uploaded file: its progress, its preview with the person's choices, and its result.
 
 use super::findings::Findings;
-use super::form::{self, Doubt, Offer, Part};
+use super::form::{self, Part, PossibleMatch, SelectOption};
 use super::{TITLE, check_role, words};
 use crate::call::Answer;
 use crate::imports::{Choices, ImportProgress, Job, Stage, State, Step};
@@ -43,7 +43,7 @@ struct Preview<'a> {
     /// `None` after a failure, when only the options are shown.
     findings: Option<Findings<'a>>,
     parts: Vec<Part<'a>>,
-    doubts: Vec<Doubt<'a>>,
+    doubts: Vec<PossibleMatch<'a>>,
     has_changed: bool,
     /// The source names of earlier imports. Under a new name, the same program's patients would be imported a second time.
     earlier_sources: Vec<String>,
@@ -217,8 +217,8 @@ impl<'a> Preview<'a> {
         self.findings.is_some() && (answers > 0 || self.has_problems())
     }
 
-    fn missing_bookings(&self) -> [Offer; 3] {
-        form::MISSING.map(|(value, caption, missing)| Offer {
+    fn missing_bookings(&self) -> [SelectOption; 3] {
+        form::MISSING.map(|(value, caption, missing)| SelectOption {
             value,
             caption: caption.into(),
             is_chosen: missing == self.choices.missing,

@@ -11,7 +11,7 @@ mod rows;
 mod tasks;
 mod verdict;
 
-use super::claims::Shown;
+use super::claims::ClaimView;
 use super::privacy::{check_tick, problem};
 use crate::call::Answer;
 use crate::fields::id_text;
@@ -88,9 +88,9 @@ impl Protection<'_> {
     }
 
     /// The claims about the whole cluster. Each backup has a row of its own.
-    fn cluster_claims(&self) -> Vec<Shown> {
+    fn cluster_claims(&self) -> Vec<ClaimView> {
         let is_shown = |claim: &&v1::Claim| claim.node_id == 0 && claim.kind != Claim::Restorable.name();
-        self.report.claims.iter().filter(is_shown).filter_map(Shown::of).collect()
+        self.report.claims.iter().filter(is_shown).filter_map(ClaimView::of).collect()
     }
 
     fn checks(&self) -> Vec<&v1::ProtectionLine> {

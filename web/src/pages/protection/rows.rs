@@ -1,7 +1,7 @@
 //! One row for each server of the cluster: its claims, last 30 days, copies, lock and browsers. This module does no I/O.
 
 use super::{copies, days, door, locks};
-use crate::pages::claims::Shown;
+use crate::pages::claims::ClaimView;
 use crate::when::Zone;
 use plantao_proto::public::v1;
 use plantao_text::claims::Claim;
@@ -9,7 +9,7 @@ use plantao_text::claims::Claim;
 pub(super) struct Row<'a> {
     pub(super) place: &'a v1::ProtectionPlace,
     /// The row's cells. The cells that the off-site node also has come first.
-    pub(super) cells: Vec<Shown>,
+    pub(super) cells: Vec<ClaimView>,
     pub(super) days: days::Bar,
     /// Details that do not fit into the cells.
     pub(super) remarks: Vec<String>,
@@ -25,7 +25,7 @@ impl<'a> Row<'a> {
         let row = |place: &'a v1::ProtectionPlace| {
             // The lock's own cell also says whether its automatic unlocking is blocked.
             let is_shown = |claim: &&v1::Claim| claim.node_id == place.node_id && claim.kind != Claim::Locked.name();
-            let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(Shown::of));
+            let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(ClaimView::of));
             let failing = cells.iter().filter(|cell| cell.tone == "warn");
             let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
             let needed = Vec::from_iter(door.into_iter().flat_map(|door| door.needed_at(&place.name)));
@@ -42,7 +42,7 @@ impl<'a> Row<'a> {
                 ("Navegadores", browsers),
             ];
             cells.extend(others.into_iter().filter_map(|(label, cell)| {
-                cell.map(|(tone, brief)| Shown { tone, label, title: label, answer: brief.clone(), brief })
+                cell.map(|(tone, brief)| ClaimView { tone, label, title: label, answer: brief.clone(), brief })
             }));
             cells.sort_by_key(|cell| {
                 ![Claim::Saves.label(), Claim::Mail.label(), "Dados", "Imagens"].contains(&cell.label)

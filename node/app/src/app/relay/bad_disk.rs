@@ -5,7 +5,7 @@ use super::super::listeners::Handler;
 use super::SERVICES;
 use super::outbound::{Relay, Target, find_target};
 use plantao_message::code;
-use plantao_node_raft::consensus::{Affiliation, Consensus, DiskFault};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus, DiskFault};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_proto::refusal::coded_status;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
 /// While this node's disk is faulty, publishes in `found` another node that can serve requests.
 pub(in crate::app) async fn find_stand_in(
     consensus: Consensus,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     found: watch::Sender<Target>,
 ) {

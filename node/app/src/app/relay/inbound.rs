@@ -5,7 +5,7 @@ use super::{HEALTH, SERVICES, take};
 use http::{Request, Response};
 use plantao_message::Phrase;
 use plantao_node_raft::consensus::Consensus;
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
 use plantao_node_services::telemetry::RequestMeter;
 use plantao_proto::refusal::worded_status;
@@ -22,7 +22,7 @@ const UNDER_WAY_MAX: usize = 512;
 /// Serves the client requests that other nodes forward. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::app) struct Relayed {
-    gate: Gate,
+    gate: PeerAuthorizer,
     consensus: Consensus,
     /// Checks a client's certificate and counts its requests, as on this node's own public port.
     public: (PlaneLayer, RequestMeter),
@@ -33,7 +33,7 @@ pub(in crate::app) struct Relayed {
 impl Relayed {
     /// Serves relayed requests with `services`, if `public` admits their caller and a member relays them.
     pub(in crate::app) fn new(
-        gate: Gate,
+        gate: PeerAuthorizer,
         consensus: Consensus,
         public: (PlaneLayer, RequestMeter),
         services: Router,
@@ -94,7 +94,7 @@ impl Relayed {
                 "node {from} has no root key, so it may not forward client requests; connect to another node"
             )));
         }
-        let caller = node.and_then(|node| node.bring(chain).ok());
+        let caller = node.and_then(|node| node.relayed_caller(chain).ok());
         caller
             .map(Some)
             .ok_or_else(|| worded_status(tonic::Code::InvalidArgument, Phrase("server-certificate-of-program-missing")))

@@ -6,9 +6,9 @@ use futures_util::future::join_all;
 use http::{Request, Response};
 use plantao_client_core::transport::ConnectError;
 use plantao_node_data::deadline;
-use plantao_node_raft::consensus::{Affiliation, Consensus};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus};
 use plantao_node_raft::transport::{Lane, PeerChannels, PeerIdentity};
-use plantao_node_store::storage::state::Trust;
+use plantao_node_store::storage::state::Verification;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -32,7 +32,7 @@ pub(in crate::app) type Target = Option<(u64, String)>;
 /// Keeps `found` set to a node that serves clients, preferring the leader. Never returns.
 pub(in crate::app) async fn find_target(
     consensus: Consensus,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     found: watch::Sender<Target>,
 ) {
@@ -59,7 +59,7 @@ pub(in crate::app) async fn find_target(
     }
 }
 
-async fn serves(id: u64, address: &str, us: Affiliation, channels: &PeerChannels) -> bool {
+async fn serves(id: u64, address: &str, us: ClusterIdentity, channels: &PeerChannels) -> bool {
     let Ok(channel) = channels.channel(id, address, LANE) else { return false };
     let mut question = tonic::Request::new(HealthCheckRequest::default());
     let mut headers = http::HeaderMap::new();
@@ -72,19 +72,19 @@ async fn serves(id: u64, address: &str, us: Affiliation, channels: &PeerChannels
 /// Forwards client requests to another node. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::app) struct Relay {
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     target: watch::Receiver<Target>,
-    trust: Trust,
+    trust: Verification,
 }
 
 impl Relay {
     /// Forwards to the node that `target` currently names. Refusals report the progress of row verification from `trust`.
     pub(in crate::app) fn new(
-        us: Affiliation,
+        us: ClusterIdentity,
         channels: PeerChannels,
         target: watch::Receiver<Target>,
-        trust: Trust,
+        trust: Verification,
     ) -> Self {
         Self { us, channels, target, trust }
     }
@@ -94,7 +94,8 @@ impl Relay {
     }
 
     fn nobody(&self) -> Response<Body> {
-        let why = if self.trust.is_given() { "this node cannot serve now".to_owned() } else { progress(&self.trust) };
+        let why =
+            if self.trust.is_verified() { "this node cannot serve now".to_owned() } else { progress(&self.trust) };
         not_yet(format!("{why}, and no other node can take the request")).into_http()
     }
 
@@ -110,7 +111,7 @@ impl Relay {
         set_peer(request.headers_mut(), &self.us.header(id));
         deadline::propagate(request.headers_mut());
         let caller = request.extensions_mut().remove::<PeerIdentity>();
-        if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.shown())) {
+        if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.presented_chain())) {
             return self.nobody();
         }
         let answer = async { channel.clone().ready_oneshot().await?.call(request).await };
@@ -132,7 +133,7 @@ fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Describes the progress of this node's start, for use in refusals.
-pub(in crate::app) fn progress(trust: &Trust) -> String {
+pub(in crate::app) fn progress(trust: &Verification) -> String {
     let Some(verifying) = trust.verifying() else { return "this node is starting".to_owned() };
     let left = verifying.left().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
     format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())

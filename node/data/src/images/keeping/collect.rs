@@ -19,7 +19,7 @@ use plantao_domain::images::{self, ChunkEpoch, PART_CHUNKS_MAX, UPLOAD_MS_MAX, m
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, StoreRef, TombstoneRow};
 use plantao_domain::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault};
-use plantao_node_store::chunks::{ChunkStore, Presence, Removal};
+use plantao_node_store::chunks::{ChunkStore, Removal, RemovalFacts};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -193,7 +193,7 @@ fn allows<V: View + Send + Sync + ?Sized + 'static>(
     quiet_min: Duration,
     state: Arc<V>,
     is_led: impl FnOnce() -> bool + Send + 'static,
-) -> impl FnOnce(&Presence) -> bool + Send + 'static {
+) -> impl FnOnce(&RemovalFacts) -> bool + Send + 'static {
     move |presence| {
         // Each of the two checks protects a chunk that is referenced again, so the planted bug `NamedUnlinked` must disable both.
         let is_quiet = presence.quiet_for >= quiet_min || planted(Bug::EpochIgnored) || planted(Bug::NamedUnlinked);

@@ -69,7 +69,7 @@ struct PartWork {
     epoch: u64,
 }
 
-enum Done {
+enum RepairResult {
     Brought(Waiting, Result<ChunkReceipt, FetchError>, bool),
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
     Listed(Result<Vec<WantedPart>, ViewFault>),
@@ -101,7 +101,7 @@ struct Repair {
     bad_seen: u64,
     /// Chunks that no node had at the last attempt.
     without_source: BTreeSet<ChunkId>,
-    jobs: JoinSet<Done>,
+    jobs: JoinSet<RepairResult>,
 }
 
 /// Runs repair until the node stops. `findings` are bad copies that the scrub has set aside.
@@ -226,7 +226,7 @@ impl Repair {
                 parts.extend(wanted::unreceived(&*state, (node, registered), before, &skip, room)?);
                 Ok(parts)
             };
-            Done::Listed(list())
+            RepairResult::Listed(list())
         });
     }
 
@@ -245,22 +245,22 @@ impl Repair {
             if let Err(error) =
                 (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished(partition).map(drop))
             {
-                return Done::Compared(None, Err(CompareError::Names(error)));
+                return RepairResult::Compared(None, Err(CompareError::Names(error)));
             }
             let (departures, mut lost) = (store.directory().departures(), Vec::new());
             if known == Some(departures) {
-                return Done::Compared(None, Ok(lost));
+                return RepairResult::Compared(None, Ok(lost));
             }
             for partition in 0..=u8::MAX {
                 match wanted::lost(&*state, store.directory(), node, registered, partition) {
                     Ok(found) => lost.extend(found),
-                    Err(error) => return Done::Compared(None, Err(error)),
+                    Err(error) => return RepairResult::Compared(None, Err(error)),
                 }
                 if lost.len() >= WAITING_MAX {
                     break;
                 }
             }
-            Done::Compared(Some(departures), Ok(lost))
+            RepairResult::Compared(Some(departures), Ok(lost))
         });
     }
 
@@ -339,7 +339,7 @@ impl Repair {
             let (keeper, failing) = (self.keeper.clone(), self.failing.clone());
             self.jobs.spawn(async move {
                 let brought = keeper.bring(&failing, chunk, source).await;
-                Done::Brought(chunk, brought, is_thin)
+                RepairResult::Brought(chunk, brought, is_thin)
             });
         }
         for chunk in held_back {
@@ -347,23 +347,23 @@ impl Repair {
         }
     }
 
-    fn settle(&mut self, done: Done) {
+    fn settle(&mut self, done: RepairResult) {
         match done {
-            Done::Brought(chunk, brought, was_thin) => {
+            RepairResult::Brought(chunk, brought, was_thin) => {
                 self.under_way.remove(&chunk.id);
                 if was_thin {
                     self.thin_under_way = false;
                 }
                 self.brought(chunk, brought);
             }
-            Done::Proposed(receipts, proposed) => self.proposed(receipts, proposed),
-            Done::Listed(listed) => {
+            RepairResult::Proposed(receipts, proposed) => self.proposed(receipts, proposed),
+            RepairResult::Listed(listed) => {
                 self.listing = false;
                 for part in listed.unwrap_or_default() {
                     self.add(part);
                 }
             }
-            Done::Compared(departures, compared) => {
+            RepairResult::Compared(departures, compared) => {
                 self.comparing = false;
                 if let Some(departures) = departures {
                     let is_whole = compared.as_ref().is_ok_and(Vec::is_empty);
@@ -487,7 +487,7 @@ impl Repair {
                 // Most likely there is no leader, so pause before the retry.
                 tokio::time::sleep(LOOK_EVERY).await;
             }
-            Done::Proposed(receipts, proposed)
+            RepairResult::Proposed(receipts, proposed)
         });
     }
 

@@ -4,12 +4,12 @@
 
 use crate::images::error::Error;
 use crate::images::{Finished, Images};
-use crate::requests::outbox::{Entry, Parts, Waiting, WaitingFile, derived_id};
+use crate::requests::outbox::{Entry, Parts, QueuedEntry, WaitingFile, derived_id};
 use crate::requests::{self, node_envelope};
 use plantao_domain::images::NewImage;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::provisional::{Verdict, has_lost_access};
-use plantao_domain::rows::{self, Fate};
+use plantao_domain::rows::{self, DeliveryState};
 use plantao_domain::{ImageId, Rejection, UploadId};
 use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
@@ -42,11 +42,11 @@ pub async fn deliver_files(images: Images) {
 }
 
 impl Images {
-    async fn tend_waiting(&self, waiting: &Arc<Waiting>) -> Result<(), Error> {
+    async fn tend_waiting(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
         let requests = self.requests();
         let entry = requests.under_own_id(&waiting.entry)?;
         let fate = || Ok::<_, Error>(rows::request_result(requests.view(), entry.origin.request)?.map(|row| row.fate));
-        if let (before @ (None | Some(Fate::Resolved)), Some(file)) = (fate()?, entry.file())
+        if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
             && requests.has_majority()
         {
             let verdict = self.deliver_file(&entry, (Parts::of(&waiting.entry, file), file), before).await?;
@@ -56,9 +56,11 @@ impl Images {
             }
         }
         match fate()? {
-            None | Some(Fate::Resolved) => requests.set_file_held(waiting, false).await?,
-            Some(Fate::Held { .. }) => requests.set_file_held(waiting, true).await?,
-            Some(Fate::Confirmed { .. } | Fate::Discarded | Fate::Refused { .. }) => requests.forget(waiting).await?,
+            None | Some(DeliveryState::Resolved) => requests.set_file_held(waiting, false).await?,
+            Some(DeliveryState::Held { .. }) => requests.set_file_held(waiting, true).await?,
+            Some(DeliveryState::Confirmed { .. } | DeliveryState::Discarded | DeliveryState::Refused { .. }) => {
+                requests.forget(waiting).await?
+            }
         }
         Ok(())
     }
@@ -67,7 +69,7 @@ impl Images {
         &self,
         entry: &Entry,
         (parts, file): (Parts, &WaitingFile),
-        before: Option<Fate>,
+        before: Option<DeliveryState>,
     ) -> Result<Verdict, Error> {
         let (requests, is_approved) = (self.requests(), before.is_some());
         let (view, hold) = (requests.view(), |code| Ok(requests.hold(entry, code, None)?));
@@ -82,7 +84,7 @@ impl Images {
             match requests.is_same_file(&image, &row, &file.found.sha256) {
                 Ok(true) => return Ok(Verdict::Confirmed(1)),
                 Ok(false) if is_approved && id != own => {}
-                Ok(false) => return hold(Rejection::Exists { what: What::Image }.code()),
+                Ok(false) => return hold(Rejection::Exists { what: ObjectKind::Image }.code()),
                 Err(error) if error.is_final() => return hold(error.code()),
                 Err(error) => return Err(error.into()),
             }

@@ -11,7 +11,7 @@ use plantao_domain::images::{FRAME_BYTES, NewImage, stored_bytes};
 use plantao_domain::{Actor, RequestId};
 use plantao_message::Phrase;
 use plantao_node_base::work;
-use plantao_node_store::chunks::ingest::{Cutter, Declared, IngestError};
+use plantao_node_store::chunks::ingest::{Chunker, DeclaredImage, IngestError};
 use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -29,7 +29,7 @@ pub struct FileChunk {
     pub data: Bytes,
 }
 
-pub enum Kept {
+pub enum IntakeProgress {
     /// The client must send this chunk next.
     Next(u32),
     Answered(Written),
@@ -38,7 +38,7 @@ pub enum Kept {
 }
 
 /// The running hash of one file, with the digest that its sender declared.
-type Intake = Arc<tokio::sync::Mutex<Option<(Cutter, [u8; 32])>>>;
+type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
 
 #[derive(Default)]
 pub(in crate::images) struct Intakes(Mutex<BTreeMap<RequestId, Intake>>);
@@ -62,27 +62,29 @@ impl Intakes {
 impl Images {
     /// # Errors
     /// See [`Error`].
-    pub async fn keep(&self, caller: &Caller, chunk: FileChunk) -> Result<Kept, Error> {
+    pub async fn keep(&self, caller: &Caller, chunk: FileChunk) -> Result<IntakeProgress, Error> {
         let requests = self.requests().seeing(caller);
         if !requests.is_local() {
-            return Ok(Kept::UploadInstead);
+            return Ok(IntakeProgress::UploadInstead);
         }
         let actor = requests.caller(caller).await?;
-        let Some(actor) = requests.keeper_of_file(&actor, &chunk.file.image)? else { return Ok(Kept::UploadInstead) };
+        let Some(actor) = requests.keeper_of_file(&actor, &chunk.file.image)? else {
+            return Ok(IntakeProgress::UploadInstead);
+        };
         if chunk.data.is_empty() {
-            return Ok(Kept::Next(0));
+            return Ok(IntakeProgress::Next(0));
         }
         if let Some(written) =
             requests.known_file(chunk.request, &actor, &chunk.file.image, &chunk.file.content.sha256)?
         {
-            return Ok(Kept::Answered(written));
+            return Ok(IntakeProgress::Answered(written));
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
         let (images, sender) = (self.seeing(requests), (actor, caller.leaf.serial.clone()));
         work::spawn(async move { images.take_in(sender, chunk).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn take_in(&self, sender: (Actor, String), chunk: FileChunk) -> Result<Kept, Error> {
+    async fn take_in(&self, sender: (Actor, String), chunk: FileChunk) -> Result<IntakeProgress, Error> {
         let FileChunk { request, file: Begin { image, content, .. }, sequence, data } = chunk;
         let (requests, parts) = (self.requests(), Parts { request, unit: image.unit, bytes: image.bytes });
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
@@ -92,21 +94,24 @@ impl Images {
         let mut intake = intake.lock().await;
         let cutter = match intake.take().filter(|(_, declared)| *declared == sha256) {
             _ if sequence == 0 => {
-                let declared =
-                    Declared { bytes: image.bytes, content_type: content_type(image.media_type), sha256: Some(sha256) };
-                Cutter::new(declared).map_err(|error| refused(error, 0))?
+                let declared = DeclaredImage {
+                    bytes: image.bytes,
+                    content_type: content_type(image.media_type),
+                    sha256: Some(sha256),
+                };
+                Chunker::new(declared).map_err(|error| refused(error, 0))?
             }
             Some((cutter, _)) if sequence == requests.next_part(&parts) => cutter,
             known => {
                 *intake = known;
-                return Ok(Kept::Next(if intake.is_some() { requests.next_part(&parts) } else { 0 }));
+                return Ok(IntakeProgress::Next(if intake.is_some() { requests.next_part(&parts) } else { 0 }));
             }
         };
         let cutter = hash(cutter, data.clone()).await?.map_err(|error| refused(error, sequence))?;
         requests.write_part(&parts, sequence, &data).await?;
         if cutter.bytes() < image.bytes {
             *intake = Some((cutter, sha256));
-            return Ok(Kept::Next(sequence + 1));
+            return Ok(IntakeProgress::Next(sequence + 1));
         }
         self.0.waiting.end(request);
         let whole = cutter.finish(None).map_err(|error| refused(error, sequence))?;
@@ -117,7 +122,7 @@ impl Images {
             requests.write_part(&parts, file.chunks(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
-        Ok(Kept::Answered(requests.keep_file(request, sender, file).await?))
+        Ok(IntakeProgress::Answered(requests.keep_file(request, sender, file).await?))
     }
 
     async fn thumbnail_of(&self, requests: &Requests, parts: &Parts, file: &WaitingFile) -> Option<Vec<u8>> {
@@ -145,7 +150,7 @@ fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error
     Ok(())
 }
 
-async fn hash(mut cutter: Cutter, data: Bytes) -> Result<Result<Cutter, IngestError>, Error> {
+async fn hash(mut cutter: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>, Error> {
     let hashing = work::blocking(move || cutter.push(&data, |_| Ok::<_, IngestError>(())).map(|()| cutter));
     hashing.await.map_err(|_| Error::Busy)
 }

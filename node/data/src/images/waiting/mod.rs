@@ -11,4 +11,4 @@ mod intake;
 
 pub use deliver::deliver_files;
 pub(super) use intake::Intakes;
-pub use intake::{FileChunk, Kept};
+pub use intake::{FileChunk, IntakeProgress};

@@ -3,7 +3,7 @@
 use super::{OwnEvidence, StateEvidence};
 use bytes::Bytes;
 use plantao_domain::DiskId;
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc;
 use plantao_proto::rpc::peer::EvidenceService;
@@ -33,13 +33,13 @@ pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, patience: Du
 /// Serves this node's state evidence to its peers.
 #[derive(Clone)]
 pub struct PeerEvidenceService {
-    gate: Gate,
+    gate: PeerAuthorizer,
     own: OwnEvidence,
 }
 
 impl PeerEvidenceService {
     /// Creates a service that reports `own` to the peers that `gate` admits.
-    pub fn new(gate: Gate, own: OwnEvidence) -> Self {
+    pub fn new(gate: PeerAuthorizer, own: OwnEvidence) -> Self {
         Self { gate, own }
     }
 }

@@ -9,7 +9,7 @@ use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::Tag;
 use plantao_domain::computers::{Account, Add, ComputerRow, Renew, rows};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Actor, Command, ComputerId, Rejection, Sealed, UnitId};
 use plantao_node_base::entropy::random;
@@ -123,7 +123,7 @@ impl Requests {
     }
 
     fn known_computer(&self, name: &str) -> Result<ComputerRow, Error> {
-        rows::computer(self.view(), name)?.ok_or(Error::NotFound(What::Computer))
+        rows::computer(self.view(), name)?.ok_or(Error::NotFound(ObjectKind::Computer))
     }
 
     fn new_password(&self) -> String {

@@ -4,7 +4,7 @@ use super::former_names::rename;
 use crate::requests::{DirectoryContent, Error, Requests};
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::directory::{EntryId, Rename};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, KeyOwner, UnitRow};
 use plantao_domain::{Actor, ClusterTime, Command, PractitionerId, Rejection, RoomId, UnitId};
 
@@ -78,7 +78,7 @@ impl Requests {
             return Ok(Command::Rename(Rename { entry: id, content: entry.content }));
         }
         rename(&mut content.name, &mut content.former_names, name, self.consensus().time());
-        let key = self.existing_key(KeyOwner::Unit(entry.unit), What::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(entry.unit), ObjectKind::Unit).await?;
         let content = self.seal_directory(&key, entry.unit, id.as_bytes(), &content);
         Ok(Command::Rename(Rename { entry: id, content }))
     }

@@ -6,8 +6,8 @@ use crate::requests::pipeline::read::of_person;
 use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::images::{self, Shelf, Withdraw};
-use plantao_domain::outcome::What;
+use plantao_domain::images::{self, FileCategory, Withdraw};
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, ImageCursor, ImageRow};
 use plantao_domain::view::Order;
 use plantao_domain::{Actor, ActorId, Command, ImageId, PatientId, Rejection, Role, UnitId};
@@ -114,7 +114,7 @@ impl Requests {
             FilesOf::Documents(patient) => (Module::Documents, patient),
             FilesOf::Unit(unit) => {
                 self.may_read(actor, Module::UnitDocuments, Some(unit), Object::Unit(unit), None).await?;
-                rows::unit(self.view(), unit)?.ok_or(Error::NotFound(What::Unit))?;
+                rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
                 return self.note(actor, Object::Unit(unit), None, Some(0)).await;
             }
         };
@@ -123,7 +123,7 @@ impl Requests {
             return Err(Error::CutOffTooLong);
         }
         self.may_read(actor, module, unit, Object::Many, Some(patient)).await?;
-        unit.ok_or(Error::NotFound(What::Patient))?;
+        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let object = if sees_terms_only { Object::Patient(patient) } else { Object::Many };
         self.note(actor, object, Some(patient), Some(0)).await
@@ -149,8 +149,8 @@ impl Requests {
     async fn listed(&self, id: ImageId, row: ImageRow, closed: Option<Rejection>) -> Result<ListedFile, Error> {
         let key = self.key_of_owner(row.owner()).await?;
         let content = match row.shelf() {
-            Shelf::Images => None,
-            Shelf::Documents | Shelf::UnitDocuments => Some(ImageContent {
+            FileCategory::Images => None,
+            FileCategory::Documents | FileCategory::UnitDocuments => Some(ImageContent {
                 sha256: self.open_image_found(&key, id, &row)?.sha256,
                 ..self.open_image(&key, row.owner(), id, &row.content)?
             }),
@@ -185,7 +185,7 @@ impl Requests {
 
     /// Builds the command that withdraws a file. It encrypts the reason with the key of the file's owner.
     pub(in crate::requests) async fn withdrawal(&self, image: ImageId, reason: &str) -> Result<Command, Error> {
-        let row = self.patient_of(What::Image, |view| rows::image(view, image)).await?;
+        let row = self.existing_row(ObjectKind::Image, |view| rows::image(view, image)).await?;
         let key = self.key_of_owner(row.owner()).await?;
         let reason = self.seal(&key, binding(row.owner(), &image, REASON_VERSION), reason.as_bytes());
         Ok(Command::WithdrawFile(Withdraw { image, reason: Some(reason) }))

@@ -8,8 +8,8 @@ use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::{Command, Envelope, Sealed};
-use plantao_domain::images::Shelf;
-use plantao_domain::outcome::What;
+use plantao_domain::images::FileCategory;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, ImageCursor, ImageRow, KeyOwner, UploadRow};
 use plantao_domain::view::Order;
 use plantao_domain::*;
@@ -33,7 +33,7 @@ impl Requests {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        let what = if matches!(owner, KeyOwner::Unit(_)) { What::Unit } else { What::Patient };
+        let what = if matches!(owner, KeyOwner::Unit(_)) { ObjectKind::Unit } else { ObjectKind::Patient };
         self.existing_key(owner, what).await
     }
 
@@ -135,12 +135,12 @@ impl Requests {
     ) -> Result<(ImageRow, Option<Rejection>), Error> {
         let row = rows::image(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().and_then(|row| row.patient));
-        let shelf = row.as_ref().map_or(Shelf::Images, ImageRow::shelf);
+        let shelf = row.as_ref().map_or(FileCategory::Images, ImageRow::shelf);
         let at_the_desk = self.in_role(actor, images::is_limited_to_terms)?;
         if !row.as_ref().is_some_and(|row| images::opens_term(&at_the_desk, row)) {
             self.may_read(actor, shelf.module(), unit, shelf.object(id), patient).await?;
         }
-        let row = row.ok_or(Error::NotFound(What::Image))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Image))?;
         let blocked = images::read_block(self.view(), &row, self.consensus().progress().time)?;
         if blocked.is_some() {
             self.note(actor, shelf.object(id), row.patient, None).await?;
@@ -170,7 +170,7 @@ impl Requests {
     ) -> Result<Vec<(ImageId, ImageRow)>, Error> {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Images, unit, Object::Patient(patient), Some(patient)).await?;
-        unit.ok_or(Error::NotFound(What::Patient))?;
+        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::images_of_patient(self.view(), id, None, order, after, limit);
         Ok(crate::requests::pipeline::read::of_person(self.view(), patient, (order, limit), list, |(id, row)| {

@@ -20,7 +20,7 @@ const BLOCKS_MAX: usize = 2_000;
 const USUAL_MS: i64 = 12 * 3_600_000;
 
 /// A booking that staff are planning, for which free times are wanted.
-pub struct Wish {
+pub struct VacancyQuery {
     /// The wanted slot. Its room is ignored.
     pub slot: Slot,
     pub patient: Option<PatientId>,
@@ -37,8 +37,8 @@ pub struct FreeRoom {
 
 impl Requests {
     /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
-    pub async fn free_times(&self, actor: &Actor, wish: Wish) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
-        let (view, Wish { slot, patient, moved, hours }) = (self.view(), wish);
+    pub async fn free_times(&self, actor: &Actor, wish: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
+        let (view, VacancyQuery { slot, patient, moved, hours }) = (self.view(), wish);
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
             return Err(Error::Invalid { field: "to_ms", why: Phrase("request-gives-more-than-two-days") });
         }

@@ -8,8 +8,10 @@ use crate::requests::{DemographicsContent, Error, Requests};
 use plantao_client_words::columns::booking_details;
 use plantao_domain::agenda::{self, Slot, takes_slot};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
-use plantao_domain::outcome::{Resource, What};
+use plantao_domain::imports::{
+    Detail, LabelTargets, Subject, VersionAndMark, block_version_and_mark, current_subject, named, version_and_mark,
+};
+use plantao_domain::outcome::{ObjectKind, Resource};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
 use plantao_domain::*;
 use plantao_node_base::work;
@@ -28,11 +30,11 @@ pub struct Query {
     pub unit: Option<UnitId>,
     /// Digest of the item's document, its bytes, or the details of a booking; may be empty.
     pub sha256: Vec<u8>,
-    pub wanted: Wanted,
+    pub wanted: ItemToCompare,
 }
 
 /// The kind of an item, and what is compared besides its digest.
-pub enum Wanted {
+pub enum ItemToCompare {
     /// A patient. Each field may be empty.
     Patient {
         cpf: String,
@@ -83,7 +85,7 @@ pub struct Finding {
     pub cpf_holder: Option<PatientId>,
     pub slot: Option<Slot>,
     pub holders: Vec<Holder>,
-    pub named: Named,
+    pub named: LabelTargets,
     pub has_phone: Option<bool>,
     pub is_dismissed: bool,
     pub is_erased_person: bool,
@@ -144,17 +146,21 @@ impl Comparer {
         let denied = Finding { is_denied: true, ..Finding::default() };
         let (id, may) = (query.id, |module, unit| self.rights.has(module, Action::Create, unit));
         let (module, subject, unit) = match &query.wanted {
-            Wanted::Patient { .. } => (Module::Patients, Subject::Patient(PatientId::from_bytes(id)), query.unit),
-            Wanted::Record { .. } => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
-            Wanted::Consent => (Module::Consents, Subject::Consent(ConsentId::from_bytes(id)), query.unit),
-            Wanted::Booking(booking) => {
+            ItemToCompare::Patient { .. } => {
+                (Module::Patients, Subject::Patient(PatientId::from_bytes(id)), query.unit)
+            }
+            ItemToCompare::Record { .. } => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
+            ItemToCompare::Consent => (Module::Consents, Subject::Consent(ConsentId::from_bytes(id)), query.unit),
+            ItemToCompare::Booking(booking) => {
                 (Module::Agenda, Subject::Booking(AppointmentId::from_bytes(id)), Some(booking.slot.unit))
             }
-            Wanted::Block { .. } => (Module::Agenda, Subject::Block(AppointmentId::from_bytes(id)), query.unit),
-            Wanted::File(Kind::Image) => (Module::Images, Subject::File(ImageId::from_bytes(id)), query.unit),
-            Wanted::File(_) => (Module::Documents, Subject::File(ImageId::from_bytes(id)), query.unit),
-            Wanted::Objection if may(Module::Consents, query.unit) => return self.objection(PatientId::from_bytes(id)),
-            Wanted::Objection => return Ok(denied),
+            ItemToCompare::Block { .. } => (Module::Agenda, Subject::Block(AppointmentId::from_bytes(id)), query.unit),
+            ItemToCompare::File(Kind::Image) => (Module::Images, Subject::File(ImageId::from_bytes(id)), query.unit),
+            ItemToCompare::File(_) => (Module::Documents, Subject::File(ImageId::from_bytes(id)), query.unit),
+            ItemToCompare::Objection if may(Module::Consents, query.unit) => {
+                return self.objection(PatientId::from_bytes(id));
+            }
+            ItemToCompare::Objection => return Ok(denied),
         };
         if !may(module, unit) {
             return Ok(denied);
@@ -166,18 +172,19 @@ impl Comparer {
             finding.is_changed_by_staff = now.is_changed_by_staff();
             finding.is_of_source = self.is_of_source(&now)?;
         }
-        let digest = if let Wanted::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
+        let digest =
+            if let ItemToCompare::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
         let mut was_brought = self.requests.was_brought(subject, &now, digest)?;
         if let Some(origin) = now.mark.origin.as_ref().filter(|origin| origin.is_withdrawn && now.version == 0) {
             (finding.exists, finding.is_withdrawn, finding.is_changed_by_staff) = (true, true, true);
             (finding.is_same, finding.unit) = (was_brought || origin.brought.is_empty(), unit);
             finding.is_of_source = self.is_of_source(&now)?;
-            finding.patient = if let Wanted::Record { patient, .. } = query.wanted { patient } else { None };
+            finding.patient = if let ItemToCompare::Record { patient, .. } = query.wanted { patient } else { None };
             return Ok(finding);
         }
         let mut module = module;
         match (subject, &query.wanted) {
-            (Subject::Patient(id), Wanted::Patient { cpf, phone, name, birth_date }) => {
+            (Subject::Patient(id), ItemToCompare::Patient { cpf, phone, name, birth_date }) => {
                 finding.has_phone = or_erased(self.has_phone(id, now.version, phone))?;
                 self.patient(id, &now, query, &mut finding)?;
                 finding.is_same |= was_brought;
@@ -193,13 +200,13 @@ impl Comparer {
                 // Patients belong to all units.
                 return Ok(finding);
             }
-            (Subject::Booking(id), Wanted::Booking(booking)) => {
+            (Subject::Booking(id), ItemToCompare::Booking(booking)) => {
                 self.booking(id, &now, booking, &mut finding)?;
                 if (finding.is_same || was_brought) && self.has_other_details(id, &now, query)? {
                     (finding.is_same, was_brought) = (false, false);
                 }
             }
-            (Subject::Record(item), Wanted::Record { patient, nameless }) => {
+            (Subject::Record(item), ItemToCompare::Record { patient, nameless }) => {
                 match nameless {
                     _ if now.version != 0 => self.record(item, &now, query, &mut finding)?,
                     Some(nameless) => finding.alike = self.alike(nameless)?,
@@ -222,12 +229,14 @@ impl Comparer {
 
     /// Reads an item's version and import mark at one log index. If another import wrote between the two reads, its change would
     /// look like the staff's.
-    fn standing(&self, subject: Subject, wanted: &Wanted) -> Result<(Subject, Standing), Error> {
+    fn standing(&self, subject: Subject, wanted: &ItemToCompare) -> Result<(Subject, VersionAndMark), Error> {
         let read = |view: &dyn View| {
             let subject = current_subject(view, subject)?;
             let now = match (subject, wanted) {
-                (Subject::Block(id), Wanted::Block { resource, .. }) => block_standing(view, id, *resource)?,
-                _ => standing(view, subject)?,
+                (Subject::Block(id), ItemToCompare::Block { resource, .. }) => {
+                    block_version_and_mark(view, id, *resource)?
+                }
+                _ => version_and_mark(view, subject)?,
             };
             Ok((subject, now))
         };
@@ -236,7 +245,7 @@ impl Comparer {
         found
     }
 
-    fn is_of_source(&self, standing: &Standing) -> Result<bool, Error> {
+    fn is_of_source(&self, standing: &VersionAndMark) -> Result<bool, Error> {
         Ok(standing.mark.source(self.view())?.is_some_and(|source| source == self.source))
     }
 
@@ -245,7 +254,7 @@ impl Comparer {
         Ok(Finding { id: *patient.as_bytes(), exists, patient: Some(patient), ..Finding::default() })
     }
 
-    fn patient(&self, id: PatientId, now: &Standing, query: &Query, finding: &mut Finding) -> Result<(), Error> {
+    fn patient(&self, id: PatientId, now: &VersionAndMark, query: &Query, finding: &mut Finding) -> Result<(), Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
         (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
         finding.is_same = in_either_version(now, |version| {
@@ -278,8 +287,8 @@ impl Comparer {
         Ok(others.min_by_key(|(_, token)| !token.unique).map(|(holder, _)| holder))
     }
 
-    fn record(&self, id: RecordId, now: &Standing, query: &Query, finding: &mut Finding) -> Result<(), Error> {
-        let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(What::Record))?;
+    fn record(&self, id: RecordId, now: &VersionAndMark, query: &Query, finding: &mut Finding) -> Result<(), Error> {
+        let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.withdrawn_in.is_some();
         finding.is_same = in_either_version(now, |version| {
@@ -297,7 +306,7 @@ impl Comparer {
     fn alike(&self, wanted: &Nameless) -> Result<Vec<(RecordId, bool)>, Error> {
         let mut alike = Vec::new();
         for (id, row) in self.requests.records_at(wanted.patient, &wanted.kind, wanted.authored_at)? {
-            let now = standing(self.view(), Subject::Record(id))?;
+            let now = version_and_mark(self.view(), Subject::Record(id))?;
             let is_ours = now.mark.import.is_none() || self.is_of_source(&now)?;
             if is_ours && self.rights.has(Module::Records, Action::Create, Some(row.unit)) {
                 let was_brought = self.requests.was_brought(Subject::Record(id), &now, &wanted.essence)?;
@@ -312,7 +321,7 @@ impl Comparer {
 
     fn consent(&self, id: ConsentId, query: &Query, finding: &mut Finding) -> Result<(), Error> {
         let both = rows::consent(self.view(), id)?.zip(rows::consent_version(self.view(), id, 1)?);
-        let (row, first) = both.ok_or(Error::NotFound(What::Consent))?;
+        let (row, first) = both.ok_or(Error::NotFound(ObjectKind::Consent))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.revoked_at.is_some();
         let document =
@@ -323,7 +332,7 @@ impl Comparer {
 
     /// Compares a file. Returns the stored file's module, because the caller needs the permission for that module too.
     fn file(&self, id: ImageId, query: &Query, finding: &mut Finding) -> Result<Module, Error> {
-        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(What::Image))?;
+        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         (finding.patient, finding.unit, finding.version) = (row.patient, Some(row.unit), 1);
         finding.is_withdrawn = row.withdrawal.is_some();
         let is_same = || {
@@ -337,8 +346,9 @@ impl Comparer {
     }
 
     /// A block that the staff removed is reported as withdrawn, not as missing, or each nightly import would bring it back.
-    fn block(&self, now: &Standing, wanted: &Wanted, finding: &mut Finding) -> Result<(), Error> {
-        let (Some(Detail::Block(written)), Wanted::Block { resource, during, reason }) = (&now.mark.detail, wanted)
+    fn block(&self, now: &VersionAndMark, wanted: &ItemToCompare, finding: &mut Finding) -> Result<(), Error> {
+        let (Some(Detail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
+            (&now.mark.detail, wanted)
         else {
             return Ok(());
         };
@@ -354,7 +364,13 @@ impl Comparer {
         Ok(())
     }
 
-    fn booking(&self, id: AppointmentId, now: &Standing, wanted: &Booking, finding: &mut Finding) -> Result<(), Error> {
+    fn booking(
+        &self,
+        id: AppointmentId,
+        now: &VersionAndMark,
+        wanted: &Booking,
+        finding: &mut Finding,
+    ) -> Result<(), Error> {
         let row = rows::appointment(self.view(), id)?.filter(|_| now.version != 0);
         if let Some(row) = &row {
             (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
@@ -387,7 +403,7 @@ impl Comparer {
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the
     /// details and nobody can by hand, so the difference counts only until the booking is over.
-    fn has_other_details(&self, id: AppointmentId, now: &Standing, query: &Query) -> Result<bool, Error> {
+    fn has_other_details(&self, id: AppointmentId, now: &VersionAndMark, query: &Query) -> Result<bool, Error> {
         if query.sha256.is_empty() {
             return Ok(false);
         }
@@ -415,13 +431,13 @@ impl Comparer {
         let view = self.view();
         // Blocks come first, because an encaixe cannot resolve them either and the list may be truncated.
         for block in agenda::blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
-            let now = standing(view, Subject::Block(block.id))?;
+            let now = version_and_mark(view, Subject::Block(block.id))?;
             let is_of_source = !now.is_changed_by_staff() && self.is_of_source(&now)?;
             holders.push(Holder { id: block.id, resource, is_block: true, is_of_source });
         }
         let held = rows::agenda_entries(view, resource.into(), Occupancy::Held, during, None, HOLDERS_MAX + 1)?;
         for id in held.into_iter().map(|entry| entry.appointment).filter(|id| *id != own) {
-            let now = standing(view, Subject::Booking(id))?;
+            let now = version_and_mark(view, Subject::Booking(id))?;
             let slot =
                 |version| Ok::<_, ViewFault>(rows::appointment_version(view, id, version)?.map(|kept| kept.slot));
             let is_of_source = self.is_of_source(&now)? && slot(now.imported_version())? == slot(now.version)?;
@@ -432,7 +448,7 @@ impl Comparer {
 }
 
 /// Whether `is_same` holds for the last imported version or the current version. Content whose key is gone equals nothing.
-fn in_either_version(now: &Standing, is_same: impl Fn(u32) -> Result<bool, Error>) -> Result<bool, Error> {
+fn in_either_version(now: &VersionAndMark, is_same: impl Fn(u32) -> Result<bool, Error>) -> Result<bool, Error> {
     let imported = now.imported_version();
     Ok(or_erased(is_same(imported))? || (imported != now.version && or_erased(is_same(now.version))?))
 }

@@ -5,15 +5,15 @@
 use super::Rights;
 use crate::requests::people::or_erased;
 use crate::requests::pipeline::read::readable_registrations;
-use crate::requests::pipeline::seal::of_patient;
+use crate::requests::pipeline::seal::patient_binding;
 use crate::requests::privacy::patient_copy::all_pages;
 use crate::requests::{Error, Requests};
 use plantao_client_core::essence::essence;
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::Tag;
 use plantao_domain::imports::{HeldVerdict, HoldItem, SettleHeld, Subject, current_subject};
-use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, KeyOwner, PAGE_ROWS_MAX};
+use plantao_domain::outcome::ObjectKind;
+use plantao_domain::rows::{self, HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, KeyOwner, PAGE_ROWS_MAX};
 use plantao_domain::view::Order;
 use plantao_domain::{
     Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, UnitId,
@@ -93,8 +93,9 @@ impl Requests {
             return Ok(None);
         }
         let seal = |PlainRecord { kind, authored_at, document }| {
-            let secret = self.key(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(What::Patient))?;
-            let content = self.seal(&secret, of_patient(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
+            let secret = self.key(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+            let content =
+                self.seal(&secret, patient_binding(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
             Ok::<_, Error>(HeldRecord { kind, authored_at, content })
         };
         let record = record.map(seal).transpose()?;
@@ -207,18 +208,18 @@ impl Requests {
     pub async fn list_held(
         &self,
         actor: &Actor,
-        (shelf, source): (HeldShelf, Option<&str>),
+        (shelf, source): (HeldList, Option<&str>),
         (after, limit): (&[u8], usize),
     ) -> Result<(Vec<OpenHeld>, Vec<u8>), Error> {
         let (rights, mut items) = (self.importer(actor).await?, Vec::new());
-        if shelf == HeldShelf::Records && !rights.has(Module::Records, Action::Create, None) {
+        if shelf == HeldList::Records && !rights.has(Module::Records, Action::Create, None) {
             return Ok(Default::default());
         }
         let page = rows::waiting_items(self.view(), shelf, source, after, limit)?;
         let next = page.last().filter(|_| page.len() == limit).map(|last| last.cursor.clone()).unwrap_or_default();
         for waiting in page {
             let Some(row) = rows::held(self.view(), waiting.key)? else { continue };
-            let is_own = shelf == HeldShelf::Markers || rights.has(Module::Records, Action::Create, Some(row.unit));
+            let is_own = shelf == HeldList::Markers || rights.has(Module::Records, Action::Create, Some(row.unit));
             let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
                 && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
             if is_own && is_in_use {

@@ -4,7 +4,7 @@ use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::imports::{NoteSource, Subject};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, KeyOwner, Shortfall, SourceNotes};
 use plantao_domain::{Actor, Command, PatientId, UnitId};
 use plantao_node_store::crypto::{Kind, Owner};
@@ -39,7 +39,7 @@ impl Requests {
         let (memory, may_import) = (rows::source_memory(self.view(), &name)?, self.rights_of(actor)?.may_import());
         let notes = match memory.notes.filter(|_| may_import) {
             Some(SourceNotes { unit, content }) => {
-                let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(What::Unit))?;
+                let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
                 self.open(&key, binding(unit, &object(&name)), &content)?.to_vec()
             }
             None => Vec::new(),
@@ -59,8 +59,8 @@ impl Requests {
     ) -> Result<Written, Error> {
         if let Some(notes) = notes {
             // Any unit's key will do: no unit is ever removed, and every node with keys has them all.
-            let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(What::Unit))?;
-            let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+            let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(ObjectKind::Unit))?;
+            let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
             note.notes =
                 Some(SourceNotes { unit, content: self.seal(&key, binding(unit, &object(&note.source)), &notes) });
         }

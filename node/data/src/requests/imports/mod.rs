@@ -8,7 +8,7 @@ mod origins;
 mod undo;
 mod write;
 
-pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
+pub use compare::{Comparison, Finding, Holder, ItemToCompare, Nameless, Query};
 pub use held::{HeldDraft, OpenHeld, PlainRecord};
 pub use memory::{OpenSource, SourceOf};
 pub(super) use origins::masked;

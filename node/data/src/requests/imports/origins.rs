@@ -4,7 +4,7 @@ use super::write::Booking;
 use crate::requests::{Error, Requests};
 use data_encoding::HEXLOWER;
 use plantao_domain::command::Tag;
-use plantao_domain::imports::{NoteErasedLabel, NoteOrigin, Origin, Standing, Subject};
+use plantao_domain::imports::{NoteErasedLabel, NoteOrigin, Origin, Subject, VersionAndMark};
 use plantao_domain::privacy::NoteForeignTokens;
 use plantao_domain::{Actor, Command, ImportId, PatientId, RecordId, codec, rows};
 use plantao_node_store::crypto::{KeyError, Keyring};
@@ -88,7 +88,7 @@ impl Requests {
     }
 
     /// Whether the item's source had imported content with this digest into the cluster that had the item before.
-    pub(super) fn was_brought(&self, subject: Subject, now: &Standing, digest: &[u8]) -> Result<bool, Error> {
+    pub(super) fn was_brought(&self, subject: Subject, now: &VersionAndMark, digest: &[u8]) -> Result<bool, Error> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.brought.is_empty()) else {
             return Ok(false);
         };

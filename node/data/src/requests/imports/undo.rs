@@ -7,12 +7,14 @@
 
 use super::{Kind, Rights};
 use crate::requests::{Draft, Error, Requests};
-use plantao_domain::agenda::Earlier;
+use plantao_domain::agenda::RestoreTarget;
 use plantao_domain::audit::Object;
-use plantao_domain::images::Shelf;
-use plantao_domain::imports::{BeginUndo, Deed, Fate, HeldVerdict, Left, SettleHeld, Subject, Undo, WithdrawPatient};
-use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, HeldShelf, ImportItem, ItemCursor, PAGE_ROWS_MAX};
+use plantao_domain::images::FileCategory;
+use plantao_domain::imports::{
+    BeginUndo, HeldVerdict, ImportAction, KeepReason, SettleHeld, Subject, Undo, UndoAction, WithdrawPatient,
+};
+use plantao_domain::outcome::ObjectKind;
+use plantao_domain::rows::{self, HeldList, ImportItem, ItemCursor, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId};
 use plantao_node_base::work;
 use std::collections::BTreeMap;
@@ -42,7 +44,7 @@ pub enum UndoMode {
 pub enum Step {
     Withdrawn,
     Restored,
-    Left(Left),
+    Left(KeepReason),
 }
 
 /// The items of one kind that had the same result.
@@ -79,7 +81,7 @@ impl Requests {
             return Err(Error::Sealed);
         }
         let row = rows::import(self.view(), import)?.filter(|row| row.is_seen_by(actor));
-        let row = row.ok_or(Error::NotFound(What::Import))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Import))?;
         let (requests, is_author) = (self.without_forecast(), row.author.id == actor.id);
         let undoer = Undoer { requests, actor: *actor, is_author, rights, import, begun_at: row.begun_at };
         if mode == UndoMode::Apply
@@ -138,7 +140,7 @@ impl Undoer {
     async fn clear_held(&self, end: Instant) -> Result<bool, Error> {
         let view = self.requests.view();
         let source = rows::import(view, self.import)?.map(|row| row.source);
-        for shelf in [HeldShelf::Markers, HeldShelf::Records] {
+        for shelf in [HeldList::Markers, HeldList::Records] {
             let mut page = rows::waiting_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
             while let Some(last) = page.last() {
                 let own = page.iter().filter(|item| item.import == self.import);
@@ -157,7 +159,7 @@ impl Undoer {
     }
 
     /// The next items that can be written together, each with its fate. Blocks.
-    fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, Fate)>, Error> {
+    fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
         let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
         if mode == UndoMode::Apply {
             let stage = items.first().map(|item| item.subject.stage());
@@ -172,21 +174,23 @@ impl Undoer {
 
     /// Denies a fate that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
     /// seen, but of no other.
-    fn permitted(&self, fate: Fate) -> Result<Fate, Error> {
+    fn permitted(&self, fate: UndoAction) -> Result<UndoAction, Error> {
         let reverts = |object, seen, to| self.requests.reverts_hidden(&self.actor, object, (seen, to));
         let is_denied = match &fate {
             _ if self.is_author => false,
-            Fate::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
-            Fate::ReturnBookings { items, .. } => items.iter().try_fold(false, |found, one| match one.to {
-                Earlier::Version(to) if !found => reverts(Object::Appointment(one.appointment), one.seen_version, to),
+            UndoAction::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
+            UndoAction::ReturnBookings { items, .. } => items.iter().try_fold(false, |found, one| match one.to {
+                RestoreTarget::Version(to) if !found => {
+                    reverts(Object::Appointment(one.appointment), one.seen_version, to)
+                }
                 _ => Ok(found),
             })?,
             _ => false,
         };
-        Ok(if is_denied { Fate::Leave(Left::Denied) } else { fate })
+        Ok(if is_denied { UndoAction::Leave(KeepReason::Denied) } else { fate })
     }
 
-    async fn apply(&self, planned: &[(ImportItem, Fate)]) -> Result<Vec<Steps>, Error> {
+    async fn apply(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<Steps>, Error> {
         let (mut steps, mut sent, mut commands) = (Vec::new(), Vec::new(), Vec::new());
         for (item, fate) in planned {
             match Box::pin(self.command(fate.clone())).await {
@@ -195,7 +199,7 @@ impl Undoer {
                     commands.push(command);
                 }
                 Ok(None) => steps.push(foreseen(item, fate)),
-                Err(Error::Erased) => steps.push(foreseen(item, &Fate::Leave(Left::Changed))),
+                Err(Error::Erased) => steps.push(foreseen(item, &UndoAction::Leave(KeepReason::Changed))),
                 Err(error) => return Err(error),
             }
         }
@@ -205,46 +209,47 @@ impl Undoer {
         Ok(steps)
     }
 
-    fn steps_of(&self, item: &ImportItem, fate: &Fate, refusal: Option<Rejection>) -> Result<Steps, Error> {
-        let left = |why| Ok(foreseen(item, &Fate::Leave(why)));
+    fn steps_of(&self, item: &ImportItem, fate: &UndoAction, refusal: Option<Rejection>) -> Result<Steps, Error> {
+        let left = |why| Ok(foreseen(item, &UndoAction::Leave(why)));
         match (refusal, fate) {
             // The entry's other bookings are counted here, because their items are deleted and no later step sees them.
-            (None, Fate::ReturnBookings { items, .. }) => {
-                let step = |to: &Earlier| if *to == Earlier::Cancelled { Step::Withdrawn } else { Step::Restored };
+            (None, UndoAction::ReturnBookings { items, .. }) => {
+                let step =
+                    |to: &RestoreTarget| if *to == RestoreTarget::Cancelled { Step::Withdrawn } else { Step::Restored };
                 Ok(items.iter().map(|one| (Subject::Booking(one.appointment), step(&one.to))).collect())
             }
             (None, _) => Ok(foreseen(item, fate)),
             // A concurrent undo has already handled the item, and counts it.
             _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => Ok(Steps::new()),
-            (Some(Rejection::Denied), _) => left(Left::Denied),
-            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(Left::Taken),
-            (Some(_), _) => left(Left::Changed),
+            (Some(Rejection::Denied), _) => left(KeepReason::Denied),
+            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(KeepReason::Taken),
+            (Some(_), _) => left(KeepReason::Changed),
         }
     }
 
     /// Returns the command for a fate, or `None` if there is nothing to write.
-    async fn command(&self, fate: Fate) -> Result<Option<Command>, Error> {
+    async fn command(&self, fate: UndoAction) -> Result<Option<Command>, Error> {
         let (requests, reason) = (&self.requests, REASON.to_owned());
         let draft = match fate {
-            Fate::Void | Fate::Leave(_) => return Ok(None),
-            Fate::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload { upload })),
-            Fate::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
-            Fate::ReturnBookings { unit, items } => {
+            UndoAction::Void | UndoAction::Leave(_) => return Ok(None),
+            UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload { upload })),
+            UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
+            UndoAction::ReturnBookings { unit, items } => {
                 Draft::Plain(requests.returning(self.restore_id(), (unit, REASON), self.begun_at, items).await?)
             }
-            Fate::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
-            Fate::WithdrawRecord { id, seen } => {
+            UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
+            UndoAction::WithdrawRecord { id, seen } => {
                 Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
             }
-            Fate::RestoreRecord { id, patient, seen, to } => {
+            UndoAction::RestoreRecord { id, patient, seen, to } => {
                 requests.record_as_it_was(patient, id, (seen, to), reason)?
             }
-            Fate::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
-            Fate::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
-            Fate::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
-            Fate::RestorePatient { id, seen, to } => requests.patient_as_it_was(id, (seen, to), reason)?,
+            UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
+            UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
+            UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
+            UndoAction::RestorePatient { id, seen, to } => requests.patient_as_it_was(id, (seen, to), reason)?,
         };
-        Ok(Some(requests.command(draft).await?.for_import(self.import, Deed::Undo)))
+        Ok(Some(requests.command(draft).await?.for_import(self.import, ImportAction::Undo)))
     }
 
     /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.
@@ -266,8 +271,8 @@ impl Undoer {
     fn kind_of(&self, subject: Subject) -> Result<Kind, Error> {
         Ok(match subject {
             Subject::File(id) => match rows::image(self.requests.view(), id)?.map(|row| row.shelf()) {
-                Some(Shelf::Documents | Shelf::UnitDocuments) => Kind::Document,
-                Some(Shelf::Images) | None => Kind::Image,
+                Some(FileCategory::Documents | FileCategory::UnitDocuments) => Kind::Document,
+                Some(FileCategory::Images) | None => Kind::Image,
             },
             Subject::Booking(_) => Kind::Booking,
             Subject::Block(_) => Kind::Block,
@@ -288,12 +293,12 @@ fn may_wait(item: &ImportItem) -> bool {
 }
 
 /// Returns the result that a fate predicts for the item's own object.
-fn foreseen(item: &ImportItem, fate: &Fate) -> Steps {
+fn foreseen(item: &ImportItem, fate: &UndoAction) -> Steps {
     let step = match fate {
         _ if !item.is_counted => return Steps::new(),
-        Fate::Void | Fate::AbandonUpload(_) => return Steps::new(),
-        Fate::Leave(why) => Step::Left(*why),
-        Fate::Separate(_) => Step::Restored,
+        UndoAction::Void | UndoAction::AbandonUpload(_) => return Steps::new(),
+        UndoAction::Leave(why) => Step::Left(*why),
+        UndoAction::Separate(_) => Step::Restored,
         _ if item.before.is_some() => Step::Restored,
         _ => Step::Withdrawn,
     };

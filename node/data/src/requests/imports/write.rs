@@ -1,13 +1,13 @@
 //! Encrypts the writes that only an import makes.
 
 use crate::requests::clinic::booking_service::named_in;
-use crate::requests::pipeline::seal::of_patient;
+use crate::requests::pipeline::seal::patient_binding;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::agenda::{BlockTime, PutAppointment, Slot};
 use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, Sealed};
-use plantao_domain::imports::{Deed, Detail, Subject};
-use plantao_domain::outcome::What;
+use plantao_domain::imports::{Detail, ImportAction, Subject};
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::{
     Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
@@ -83,7 +83,7 @@ impl Requests {
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
             self.keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
         }
-        let deed = if matches!(draft, ImportDraft::Put { .. }) { Deed::Write } else { Deed::Retract };
+        let deed = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
         match self.import_command(draft).await {
             Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
             sealed => Ok(sealed?.for_import(import, deed)),
@@ -97,8 +97,8 @@ impl Requests {
         match draft {
             ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
                 let Booking { patient, slot, state, is_confirmed, service } = booking;
-                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
-                let binding = |version| of_patient(patient, id.as_bytes(), version, Kind::Appointment);
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = |version| patient_binding(patient, id.as_bytes(), version, Kind::Appointment);
                 let is_new = seen_version == 0;
                 let kept = if is_new { Some(named_in(&document)) } else { self.seen_service(id, seen_version).await? };
                 let is_other = kept.is_none_or(|kept| kept != service);
@@ -127,7 +127,7 @@ impl Requests {
                 self.command(Draft::RevokeConsent { id, seen_version, reason }).await
             }
             ImportDraft::RetractBlock(id) => {
-                let written = self.patient_of(What::Appointment, |view| {
+                let written = self.existing_row(ObjectKind::Appointment, |view| {
                     Ok(match rows::import_mark(view, Subject::Block(id))?.and_then(|mark| mark.detail) {
                         Some(Detail::Block(written)) => Some(written),
                         _ => None,

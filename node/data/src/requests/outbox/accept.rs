@@ -2,18 +2,20 @@
 
 use super::entry::{Answer, Entry, Work};
 use super::forecast::Forecast;
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use super::report::State;
 use super::shape::{Action, patient_of};
 use crate::requests::pipeline::write::{Header, Written, envelope};
-use crate::requests::{Caller, Draft, Error, Late, Requests};
+use crate::requests::{Caller, DeadlineTimes, Draft, Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::command::Tag;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::people::{Authenticate, Step};
 use plantao_domain::provisional::{Origin, VERSION_MIN};
-use plantao_domain::rows::{self, Fate};
-use plantao_domain::{Actor, Command, Outcome, Rejection, RequestId, UnitId, early_answer, foresee, stays_in};
+use plantao_domain::rows::{self, DeliveryState};
+use plantao_domain::{
+    Actor, Command, Outcome, Rejection, RequestId, UnitId, outcome_before_rule, predict, stays_in_unit,
+};
 use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::outbox::OutboxFiles;
@@ -30,27 +32,31 @@ const SIGN_INS_MAX: u32 = 20_000;
 const NO_VERSION: u32 = 0;
 
 /// A write on its way to the log or into the outbox.
-pub(in crate::requests) struct Offer {
+pub(in crate::requests) struct PreparedWrite {
     pub(in crate::requests) header: Header,
     pub(in crate::requests) tag: Tag,
     pub(in crate::requests) actor: Actor,
     pub(in crate::requests) draft: Draft,
 }
 
-pub(in crate::requests) enum Taken {
+pub(in crate::requests) enum OutboxDecision {
     Answered(Written),
     /// The outbox did not take the write, so it goes to the log like any other.
-    Passed(Box<Offer>),
+    Passed(Box<PreparedWrite>),
 }
 
 impl Requests {
     /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
-    pub(in crate::requests) async fn offer(&self, caller: &Caller, offer: Offer) -> Result<Taken, Error> {
+    pub(in crate::requests) async fn offer(
+        &self,
+        caller: &Caller,
+        offer: PreparedWrite,
+    ) -> Result<OutboxDecision, Error> {
         if !caller.accepts_provisional {
-            return Ok(Taken::Passed(Box::new(offer)));
+            return Ok(OutboxDecision::Passed(Box::new(offer)));
         }
         if let Some(written) = self.repeated(offer.header.request_id, offer.tag)? {
-            return Ok(Taken::Answered(written));
+            return Ok(OutboxDecision::Answered(written));
         }
         if !self.seeing(caller).is_local() {
             return self.pass(offer);
@@ -67,20 +73,20 @@ impl Requests {
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
     /// request has been delivered.
-    fn pass(&self, mut offer: Offer) -> Result<Taken, Error> {
+    fn pass(&self, mut offer: PreparedWrite) -> Result<OutboxDecision, Error> {
         if let Some(((_, object), seen)) = offer.draft.shape().zip(offer.draft.seen_version())
             && let Some(maker) = self.maker_of(object, seen)
             && let Some(version) = self.without_forecast().version_of(maker)?
         {
             offer.draft.set_seen_version(version);
         }
-        Ok(Taken::Passed(Box::new(offer)))
+        Ok(OutboxDecision::Passed(Box::new(offer)))
     }
 
-    async fn take(&self, offer: Offer, certificate: String) -> Result<Taken, Error> {
+    async fn take(&self, offer: PreparedWrite, certificate: String) -> Result<OutboxDecision, Error> {
         let _turn = self.outbox().turn.lock().await;
         if let Some(written) = self.repeated(offer.header.request_id, offer.tag)? {
-            return Ok(Taken::Answered(written));
+            return Ok(OutboxDecision::Answered(written));
         }
         let (state, unit) = self.outbox_state()?;
         let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass(offer) };
@@ -98,7 +104,7 @@ impl Requests {
             };
         }
         match answer {
-            Some(written) => Ok(Taken::Answered(written)),
+            Some(written) => Ok(OutboxDecision::Answered(written)),
             None if self.is_cut_off() => Err(Error::NeedsMajority),
             None => self.pass(offer),
         }
@@ -108,11 +114,11 @@ impl Requests {
     async fn check_and_keep(
         &self,
         forecast: &Arc<Forecast>,
-        offer: &Offer,
+        offer: &PreparedWrite,
         (unit, object): (UnitId, Object),
         certificate: String,
     ) -> Result<Option<Written>, Error> {
-        let Offer { header, tag, actor, .. } = *offer;
+        let PreparedWrite { header, tag, actor, .. } = *offer;
         // The index is read before the stored outcomes are checked, so a copy applied in between is found in the audit trail.
         let since_index = self.consensus().progress().index;
         let mut draft = offer.draft.clone();
@@ -127,15 +133,15 @@ impl Requests {
             return Ok(Some(written));
         }
         request.proposed_at = self.time_of_request(request.not_after);
-        match early_answer(&**self.state(), &request)? {
+        match outcome_before_rule(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
             Some(outcome) => return Ok(Some(Written::new(outcome, self.consensus().progress().index))),
         }
-        if !stays_in(self.view(), &request.command, unit)? {
+        if !stays_in_unit(self.view(), &request.command, unit)? {
             return Ok(None);
         }
-        let (outcome, rows) = foresee(self.view(), &request)?;
+        let (outcome, rows) = predict(self.view(), &request)?;
         let answer = match &outcome {
             Outcome::Rejected(Rejection::SignInRefused) => Answer::SignInRefused,
             Outcome::Rejected(rejection) => return Err(Error::Rejected(rejection.clone(), 0)),
@@ -202,8 +208,8 @@ impl Requests {
         self.outbox().queue().request_at(version.checked_sub(VERSION_MIN)?, object)
     }
 
-    fn refusal(&self, object: Object, rejection: Rejection, offer: &Offer) -> Written {
-        let late = Late { not_after: offer.header.not_after, now: self.outbox_time() };
+    fn refusal(&self, object: Object, rejection: Rejection, offer: &PreparedWrite) -> Written {
+        let late = DeadlineTimes { not_after: offer.header.not_after, now: self.outbox_time() };
         let late = (rejection == Rejection::LifetimeTooLong).then_some(late);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {
@@ -225,11 +231,11 @@ impl Requests {
         let index = self.consensus().progress().index;
         Ok(Some(match result.fate {
             _ if result.tag != tag => reused(),
-            Fate::Confirmed { version } => {
+            DeliveryState::Confirmed { version } => {
                 Written::new(Outcome::Confirmed { version, changed: true, node: None }, index)
             }
-            Fate::Refused { .. } => Written::new(Outcome::Rejected(Rejection::SignInRefused), index),
-            Fate::Held { .. } | Fate::Resolved | Fate::Discarded => {
+            DeliveryState::Refused { .. } => Written::new(Outcome::Rejected(Rejection::SignInRefused), index),
+            DeliveryState::Held { .. } | DeliveryState::Resolved | DeliveryState::Discarded => {
                 Written::provisional(Outcome::Confirmed { version: VERSION_MIN, changed: true, node: None })
             }
         }))
@@ -250,21 +256,21 @@ impl Requests {
     }
 
     /// Encrypts an entry and syncs it at the next position. The caller must hold the `turn` lock, and add the entry to the queue.
-    pub(super) async fn append(&self, entry: Entry) -> Result<Arc<Waiting>, Error> {
+    pub(super) async fn append(&self, entry: Entry) -> Result<Arc<QueuedEntry>, Error> {
         let bytes = self.seal_entry(&entry)?;
         let position = {
             let mut queue = self.outbox().queue();
             queue.last_position = queue.last_position.saturating_add(1);
             queue.last_position
         };
-        let waiting = Waiting::new(position, bytes.len(), entry);
+        let waiting = QueuedEntry::new(position, bytes.len(), entry);
         let name = waiting.name();
         let write = move |files: &OutboxFiles| files.write(name, &bytes).inspect_err(|_| files.remove(name));
         self.outbox().on_disk(write).await?.map_err(disk_fails)?;
         Ok(waiting)
     }
 
-    pub(super) fn publish(&self, forecast: &Arc<Forecast>, waiting: &Arc<Waiting>) {
+    pub(super) fn publish(&self, forecast: &Arc<Forecast>, waiting: &Arc<QueuedEntry>) {
         let mut queue = self.outbox().queue();
         queue.insert(waiting);
         queue.forecast = Some(Arc::clone(forecast));
@@ -273,7 +279,7 @@ impl Requests {
     }
 }
 
-pub(super) fn answer_of(waiting: &Waiting) -> Written {
+pub(super) fn answer_of(waiting: &QueuedEntry) -> Written {
     Written::provisional(match waiting.entry.answer {
         Answer::Changed => {
             Outcome::Confirmed { version: VERSION_MIN.saturating_add(waiting.position), changed: true, node: None }
@@ -285,11 +291,11 @@ pub(super) fn answer_of(waiting: &Waiting) -> Written {
 
 pub(super) fn exists(object: Object) -> Rejection {
     let what = match object {
-        Object::Patient(_) => What::Patient,
-        Object::Appointment(_) => What::Appointment,
-        Object::Record(_) => What::Record,
-        Object::Consent(_) => What::Consent,
-        _ => What::Image,
+        Object::Patient(_) => ObjectKind::Patient,
+        Object::Appointment(_) => ObjectKind::Appointment,
+        Object::Record(_) => ObjectKind::Record,
+        Object::Consent(_) => ObjectKind::Consent,
+        _ => ObjectKind::Image,
     };
     Rejection::Exists { what }
 }

@@ -13,7 +13,7 @@ use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
 
 /// The state of a booking after all requests of its pending item.
 #[derive(Clone)]
-pub struct Wanted {
+pub struct RequestedBooking {
     pub id: AppointmentId,
     pub patient: PatientId,
     pub slot: Slot,
@@ -45,7 +45,7 @@ pub struct Holder {
     pub patient: Option<(PatientId, String)>,
 }
 
-impl Wanted {
+impl RequestedBooking {
     fn step(&mut self, draft: &Draft) {
         match draft {
             Draft::Book { slot, encaixe_reason, .. } | Draft::Move { slot, encaixe_reason, .. } => {
@@ -161,8 +161,8 @@ impl Wanted {
 
 impl Requests {
     /// Returns the booking that the steps lead to, or `None` while the booking's creation waits in another pending item.
-    pub(super) fn wanted(&self, id: AppointmentId, steps: &[Entry]) -> Result<Option<Wanted>, Error> {
-        let new = |patient, slot, document: Vec<u8>| Wanted {
+    pub(super) fn wanted(&self, id: AppointmentId, steps: &[Entry]) -> Result<Option<RequestedBooking>, Error> {
+        let new = |patient, slot, document: Vec<u8>| RequestedBooking {
             id,
             patient,
             slot,
@@ -180,7 +180,7 @@ impl Requests {
                 let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
                 let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::of(&row));
                 let document = or_erased(self.document_of(id, &row))?;
-                Wanted {
+                RequestedBooking {
                     state: seen.state,
                     service: self.service_of(id, &row, seen.service.as_ref())?,
                     is_confirmed: seen.confirmed_at.is_some(),
@@ -195,7 +195,7 @@ impl Requests {
 
     /// Finds the booking or block that occupies the wanted slot. It checks the patient first, because the unit and the cluster
     /// may have made the same booking.
-    pub(super) fn holder_of(&self, item: &PendingRow, wanted: &Wanted) -> Result<Option<Holder>, Error> {
+    pub(super) fn holder_of(&self, item: &PendingRow, wanted: &RequestedBooking) -> Result<Option<Holder>, Error> {
         let (view, slot) = (self.view(), wanted.slot);
         let patients = rows::same_person(view, wanted.patient)?.into_iter().map(Resource::Patient);
         let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);

@@ -3,7 +3,7 @@
 //! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
 //! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use crate::requests::pipeline::clock_ahead::is_decision;
 use crate::requests::{Error, Requests};
 use plantao_domain::audit::Object;
@@ -45,7 +45,7 @@ impl Decisions {
     pub(super) async fn find(
         &mut self,
         requests: &Requests,
-        waiting: &Waiting,
+        waiting: &QueuedEntry,
         index: u64,
     ) -> Result<Option<Decision>, Error> {
         let request = waiting.entry.origin.request;

@@ -12,7 +12,7 @@
 
 use super::decisions::{Decision, Decisions};
 use super::entry::Entry;
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use crate::requests::pipeline::batch::EntryRoom;
 use crate::requests::pipeline::clock_ahead::is_decision;
 use crate::requests::{Draft, Error, Requests, Written, node_envelope, propose_as_node};
@@ -22,7 +22,7 @@ use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::Field;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::provisional::ServeUnit;
-use plantao_domain::rows::{self, Fate, KeyOwner, WrappedKey};
+use plantao_domain::rows::{self, DeliveryState, KeyOwner, WrappedKey};
 use plantao_domain::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, codec};
 use plantao_node_raft::consensus::Progress;
 use plantao_node_store::outbox::OutboxFiles;
@@ -168,7 +168,7 @@ impl Courier {
     }
 
     /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
-    async fn first_delivery(&mut self, waiting: &Waiting) -> Result<Option<Envelope>, Error> {
+    async fn first_delivery(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
         let (requests, entry) = (self.requests.clone(), &waiting.entry);
         if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(None);
@@ -187,11 +187,11 @@ impl Courier {
 
     /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
     /// confirmed, returns that request's fate, if any.
-    fn draft_of(&self, entry: &Entry) -> Result<Result<Draft, Option<Fate>>, Error> {
+    fn draft_of(&self, entry: &Entry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
         let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
         if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
             match rows::request_result(&**self.requests.state(), after)?.map(|row| row.fate) {
-                Some(Fate::Confirmed { version }) => draft.set_seen_version(version),
+                Some(DeliveryState::Confirmed { version }) => draft.set_seen_version(version),
                 failed => return Ok(Err(failed)),
             }
         }
@@ -199,7 +199,7 @@ impl Courier {
     }
 
     /// Delivers one request, and returns once this node's rows have its result.
-    async fn deliver(&mut self, waiting: &Arc<Waiting>, entry: &Entry) -> Result<(), Error> {
+    async fn deliver(&mut self, waiting: &Arc<QueuedEntry>, entry: &Entry) -> Result<(), Error> {
         let requests = self.requests.clone();
         let draft = match self.draft_of(entry)? {
             Ok(draft) => draft,
@@ -222,7 +222,7 @@ impl Courier {
         requests.note_delivery(&self.identity, entry, verdict).await
     }
 
-    async fn decide(&mut self, waiting: &Waiting, entry: &Entry, draft: &Draft) -> Result<Decision, Error> {
+    async fn decide(&mut self, waiting: &QueuedEntry, entry: &Entry, draft: &Draft) -> Result<Decision, Error> {
         let requests = self.requests.clone();
         let (progress, now) = (requests.consensus().progress(), requests.consensus().time());
         let decision = match self.earlier(waiting, entry, progress).await? {
@@ -245,7 +245,7 @@ impl Courier {
     /// Returns the rules' decision about an earlier copy of the request, searching up to `progress`.
     async fn earlier(
         &mut self,
-        waiting: &Waiting,
+        waiting: &QueuedEntry,
         entry: &Entry,
         progress: Progress,
     ) -> Result<Option<Decision>, Error> {
@@ -311,8 +311,8 @@ impl Requests {
         let result = rows::request_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
         let round = &mut self.outbox().contact().round;
         match result.fate {
-            Fate::Confirmed { .. } if entry.is_change() => round.confirmed += 1,
-            Fate::Held { .. } => round.held += 1,
+            DeliveryState::Confirmed { .. } if entry.is_change() => round.confirmed += 1,
+            DeliveryState::Held { .. } => round.held += 1,
             _ => {}
         }
         Ok(())

@@ -12,7 +12,7 @@ use crate::requests::{Draft, Error, Requests};
 use minicbor::{Decode, Encode};
 use plantao_domain::audit::Object;
 use plantao_domain::images::{NewImage, chunk_count};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::provisional::Origin;
 use plantao_domain::rows::{KeyOwner, StepRow, WrappedKey};
 use plantao_domain::{Actor, ClusterTime, PatientId, RequestId, Sealed, UnitId};
@@ -153,12 +153,12 @@ impl Requests {
     }
 
     pub(super) fn seal_step(&self, owner: KeyOwner, entry: &Entry) -> Result<Sealed, Error> {
-        let key = self.key(owner)?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.seal(&key, step_binding(owner, &entry.origin.request), &Zeroizing::new(content::encode(entry))))
     }
 
     pub(super) fn open_step(&self, step: &StepRow) -> Result<Entry, Error> {
-        let key = self.key(step.owner)?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(step.owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         content::decode(&self.open(&key, step_binding(step.owner, &step.request), &step.content)?).ok_or(Error::Damaged)
     }
 }

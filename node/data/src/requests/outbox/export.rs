@@ -2,7 +2,7 @@
 
 use super::accept::disk_fails;
 use crate::requests::{Error, Requests};
-use plantao_domain::rows::{self, Fate};
+use plantao_domain::rows::{self, DeliveryState};
 use plantao_node_store::outbox::Name;
 use std::ops::Bound::{Excluded, Unbounded};
 
@@ -39,7 +39,8 @@ impl Requests {
     /// Whether the cluster has the request. A held or approved file is not delivered: only its parts have its bytes.
     pub fn is_delivered(&self, name: Name) -> Result<bool, Error> {
         let result = rows::request_result(&**self.state(), name.request())?;
-        Ok(result
-            .is_some_and(|row| !matches!((name, row.fate), (Name::Part { .. }, Fate::Held { .. } | Fate::Resolved))))
+        Ok(result.is_some_and(|row| {
+            !matches!((name, row.fate), (Name::Part { .. }, DeliveryState::Held { .. } | DeliveryState::Resolved))
+        }))
     }
 }

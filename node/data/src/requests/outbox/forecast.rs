@@ -4,16 +4,16 @@
 //! with, so it never sees a provisional row without knowing that the row is provisional.
 
 use super::entry::{Entry, WaitingFile, Work};
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use super::report::State;
 use crate::requests::pipeline::write::{Header, envelope};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::provisional::VERSION_MIN;
-use plantao_domain::rows::{self, Fate, prefix};
+use plantao_domain::rows::{self, DeliveryState, prefix};
 use plantao_domain::view::{Order, Row, range_over};
 use plantao_domain::{
-    Changes, ClusterTime, Command, Envelope, Outcome, PatientId, RequestId, View, ViewFault, foresee,
+    Changes, ClusterTime, Command, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict,
 };
 use plantao_node_store::storage::state::StateStore;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,7 +42,7 @@ struct Layer {
 
 /// The forecast that one call reads from.
 #[derive(Clone)]
-pub(in crate::requests) struct Sight {
+pub(in crate::requests) struct ForecastView {
     forecast: Arc<Forecast>,
     /// Whether the call skips the leader, because the node is cut off or requests are still waiting.
     is_local: bool,
@@ -80,7 +80,7 @@ impl Forecast {
         change(&mut self.layer.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    pub(super) fn add_request(&self, waiting: &Waiting, outcome: &Outcome, rows: Changes) {
+    pub(super) fn add_request(&self, waiting: &QueuedEntry, outcome: &Outcome, rows: Changes) {
         let request = waiting.entry.origin.request;
         // The forecast leaves out results and pending items, because only the cluster decides them.
         let is_own = |key: &[u8]| {
@@ -130,7 +130,7 @@ impl Requests {
         let has_work = self.is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
         let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.is_able());
         let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
-        Self(Arc::clone(&self.0), forecast.map(|forecast| Sight { forecast, is_local }))
+        Self(Arc::clone(&self.0), forecast.map(|forecast| ForecastView { forecast, is_local }))
     }
 
     /// Returns a handle that sees only the committed state.
@@ -140,7 +140,7 @@ impl Requests {
     }
 
     pub(super) fn with_forecast(&self, forecast: &Arc<Forecast>) -> Self {
-        Self(Arc::clone(&self.0), Some(Sight { forecast: Arc::clone(forecast), is_local: true }))
+        Self(Arc::clone(&self.0), Some(ForecastView { forecast: Arc::clone(forecast), is_local: true }))
     }
 
     /// Returns a handle with a private, empty forecast, for encrypting one batch. It never contacts the leader.
@@ -150,7 +150,7 @@ impl Requests {
 
     /// Applies the envelope to a [`Self::sketch`], so that the sketch sees its writes. Returns the predicted outcome.
     pub(in crate::requests) fn add_to_sketch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
-        let (outcome, rows) = foresee(self.view(), envelope)?;
+        let (outcome, rows) = predict(self.view(), envelope)?;
         if let (Some(sight), Outcome::Confirmed { changed: true, .. }) = (&self.1, &outcome) {
             sight.forecast.add_rows(rows);
         }
@@ -213,7 +213,7 @@ impl Requests {
             return Ok(Some(version));
         }
         Ok(match rows::request_result(&**self.state(), request)?.map(|row| row.fate) {
-            Some(Fate::Confirmed { version }) => Some(version),
+            Some(DeliveryState::Confirmed { version }) => Some(version),
             _ => None,
         })
     }
@@ -249,7 +249,7 @@ impl Requests {
 
     /// Applies a waiting request to a new forecast. A request that the rules now reject is left out; it stays in the outbox, and
     /// its delivery decides.
-    pub(super) async fn replay(&self, forecast: &Forecast, waiting: &Waiting) -> Result<(), Error> {
+    pub(super) async fn replay(&self, forecast: &Forecast, waiting: &QueuedEntry) -> Result<(), Error> {
         let entry = &waiting.entry;
         let replayed = match &entry.work {
             Work::File(file) => self.foresee_file(forecast, waiting, file).await,
@@ -273,7 +273,7 @@ impl Requests {
             draft.set_seen_version(version);
         }
         let delivery = self.delivery(entry, draft, entry.not_after).await?;
-        Ok(Some(foresee(self.view(), &Envelope { proposed_at: entry.origin.made_at, ..delivery })?))
+        Ok(Some(predict(self.view(), &Envelope { proposed_at: entry.origin.made_at, ..delivery })?))
     }
 
     /// Builds a request's delivery, encrypted with the keys that this handle sees, under the request's own id and actor.
@@ -296,7 +296,7 @@ impl Requests {
     pub(super) async fn foresee_file(
         &self,
         forecast: &Forecast,
-        waiting: &Waiting,
+        waiting: &QueuedEntry,
         file: &WaitingFile,
     ) -> Result<(), Error> {
         let id = file.image.image;

@@ -2,14 +2,14 @@
 
 use super::entry::{Entry, EntryOpenError};
 use super::parts::Parts;
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use super::{Mirror, accept, derived_request};
 use crate::requests::{Error, Requests};
 use bytes::Bytes;
 use plantao_client_core::identity::Identity;
 use plantao_domain::Interval;
 use plantao_domain::audit::Object;
-use plantao_domain::rows::{self, Fate};
+use plantao_domain::rows::{self, DeliveryState};
 use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::outbox::{Name, OutboxFiles};
@@ -34,8 +34,8 @@ pub enum Imported {
 
 /// The files in the outbox directory that the queue does not have yet.
 #[derive(Default)]
-struct Found {
-    entries: Vec<Arc<Waiting>>,
+struct UnqueuedFiles {
+    entries: Vec<Arc<QueuedEntry>>,
     damaged: Vec<Name>,
     position: u32,
 }
@@ -67,9 +67,10 @@ impl Requests {
         Ok(())
     }
 
-    fn read_files(&self, files: &OutboxFiles) -> Result<Found, Error> {
+    fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
         let names = files.load().map_err(accept::disk_fails)?;
-        let (mut found, mut seen) = (Found { position: files.position(), ..Found::default() }, BTreeSet::new());
+        let (mut found, mut seen) =
+            (UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() }, BTreeSet::new());
         for name in &names {
             let Name::Request { position, request } = *name else { continue };
             found.position = found.position.max(position);
@@ -83,8 +84,9 @@ impl Requests {
                 Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
                 Some((entry, bytes)) => {
                     let fate = rows::request_result(&**self.state(), request)?.map(|row| row.fate);
-                    let waiting = Waiting::new(position, bytes, entry);
-                    waiting.set_held(waiting.entry.file().is_some() && matches!(fate, Some(Fate::Held { .. })));
+                    let waiting = QueuedEntry::new(position, bytes, entry);
+                    waiting
+                        .set_held(waiting.entry.file().is_some() && matches!(fate, Some(DeliveryState::Held { .. })));
                     found.entries.push(waiting);
                 }
                 None => found.damaged.push(*name),
@@ -153,7 +155,7 @@ impl Requests {
     }
 
     /// Removes an entry from the outbox once the cluster has its result.
-    pub(crate) async fn forget(&self, waiting: &Arc<Waiting>) -> Result<(), Error> {
+    pub(crate) async fn forget(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
         let (name, request) = (waiting.name(), waiting.entry.origin.request);
         let parts = waiting.entry.file().map_or(0, |file| file.parts());
         let turn = self.outbox().turn.lock().await;
@@ -202,7 +204,7 @@ impl Requests {
         }
         match rows::request_result(&**self.state(), self.under_own_id(&entry)?.origin.request)?.map(|row| row.fate) {
             // A held or approved file is still imported, because its bytes exist nowhere else.
-            Some(Fate::Held { .. } | Fate::Resolved) if entry.file().is_some() => {}
+            Some(DeliveryState::Held { .. } | DeliveryState::Resolved) if entry.file().is_some() => {}
             Some(_) => return Ok(Imported::AlreadyDelivered),
             None => {}
         }

@@ -32,7 +32,7 @@ mod silence;
 mod term;
 mod verdict;
 
-pub use booking::{Holder, Wanted};
+pub use booking::{Holder, RequestedBooking};
 pub use deliver::deliver_requests;
 pub use entry::{Entry, WaitingFile, Work, fuzz_decode};
 pub use load::Imported;
@@ -46,11 +46,11 @@ pub use shape::Action;
 pub use term::USUAL_TERM_MS;
 pub use verdict::lost_before_restore;
 
-pub(super) use accept::{Offer, Taken};
+pub(super) use accept::{OutboxDecision, PreparedWrite};
 pub(super) use entry::step_binding;
-pub(super) use forecast::Sight;
+pub(super) use forecast::ForecastView;
 pub(crate) use parts::Parts;
-pub(crate) use queue::Waiting;
+pub(crate) use queue::QueuedEntry;
 pub(super) use term::Phase;
 
 use super::{Error, Requests};

@@ -3,14 +3,14 @@
 
 use super::accept::{answer_of, disk_fails, exists};
 use super::entry::{Answer, Entry, WaitingFile, Work};
-use super::queue::Waiting;
+use super::queue::QueuedEntry;
 use super::report::State;
 use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Error, Requests, Written};
 use bytes::Bytes;
 use plantao_domain::audit::Action;
-use plantao_domain::images::{NewImage, Shelf};
-use plantao_domain::outcome::What;
+use plantao_domain::images::{FileCategory, NewImage};
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, KeyOwner, PAGE_ROWS_MAX, Purpose};
 use plantao_domain::{Actor, ImageId, Outcome, Rejection, RequestId, Sealed, UnitId, consents};
@@ -109,7 +109,7 @@ impl Requests {
         if row.owner() != image.owner() {
             return Ok(false);
         }
-        let key = self.key(row.owner())?.ok_or(Error::NotFound(What::Patient))?;
+        let key = self.key(row.owner())?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         Ok(self.open_image_found(&key, image.image, row)?.sha256 == sha256)
     }
 
@@ -133,7 +133,7 @@ impl Requests {
         if number == 0 {
             self.check_room_for(parts).await?;
         }
-        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         let (name, frame) =
             (Name::Part { request: parts.request, number }, self.seal(&key, parts.binding(number), plaintext));
         self.outbox().on_disk(move |files| files.write(name, &frame.0)).await?.map_err(disk_fails)?;
@@ -166,7 +166,7 @@ impl Requests {
     }
 
     pub(super) fn open_part(&self, parts: &Parts, number: u32, frame: Vec<u8>) -> Result<Bytes, Error> {
-        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(Bytes::copy_from_slice(&self.open(&key, parts.binding(number), &Sealed(frame))?))
     }
 
@@ -217,19 +217,19 @@ impl Requests {
     }
 
     /// The entry of a file that only the outbox has.
-    pub(crate) fn waiting_file(&self, id: ImageId) -> Option<Arc<Waiting>> {
+    pub(crate) fn waiting_file(&self, id: ImageId) -> Option<Arc<QueuedEntry>> {
         let queue = self.outbox().queue();
         queue.files.values().find(|waiting| waiting.entry.file().is_some_and(|file| file.image.image == id)).cloned()
     }
 
     /// Returns the deliverable files. Files go last, because they refer to patients and consents that the requests create.
-    pub(crate) fn files_to_deliver(&self) -> Vec<Arc<Waiting>> {
+    pub(crate) fn files_to_deliver(&self) -> Vec<Arc<QueuedEntry>> {
         let queue = self.outbox().queue();
         queue.files.values().filter(|_| queue.is_loaded && queue.changes == 0).cloned().collect()
     }
 
     /// Marks a file as held or approved. A held file leaves the lists, and an approved file returns to them.
-    pub(crate) async fn set_file_held(&self, waiting: &Waiting, is_held: bool) -> Result<(), Error> {
+    pub(crate) async fn set_file_held(&self, waiting: &QueuedEntry, is_held: bool) -> Result<(), Error> {
         if waiting.set_held(is_held) { self.rebuild_forecast().await } else { Ok(()) }
     }
 
@@ -244,7 +244,7 @@ impl Requests {
     /// Returns the file as a person approves it. If its consent has ended, it uses another consent of its patient.
     pub(crate) fn as_approved(&self, image: &NewImage) -> Result<NewImage, Error> {
         let (view, now, image) = (self.view(), self.consensus().time(), self.without_lost_visit(image)?);
-        let Some(patient) = image.patient.filter(|_| image.shelf() == Shelf::Images) else { return Ok(image) };
+        let Some(patient) = image.patient.filter(|_| image.shelf() == FileCategory::Images) else { return Ok(image) };
         let mut covering = Vec::new();
         for id in rows::same_person(view, patient)? {
             for (consent, row) in rows::consents_of_patient(view, id, None, PAGE_ROWS_MAX)? {

@@ -1,13 +1,13 @@
 //! Lists pending items. A caller who may decide an item sees its content, as an audited read. Others see only that it exists.
 
-use super::booking::{Holder, Wanted};
+use super::booking::{Holder, RequestedBooking};
 use super::entry::{Entry, Work};
 use crate::requests::clinic::hidden::hide_columns;
 use crate::requests::people::or_erased;
 use crate::requests::{DemographicsContent, Draft, Error, ImageContent, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::command::Through;
+use plantao_domain::command::ViaProgram;
 use plantao_domain::provisional::Topic;
 use plantao_domain::rows::{self, AppointmentRow, PAGE_ROWS_MAX, PendingRow, PersonRow};
 use plantao_domain::{Actor, ActorId, PatientId, RequestId, Role, UnitId};
@@ -38,7 +38,7 @@ pub struct PendingContent {
     pub author_name: String,
     pub contact: crate::requests::clinic::days::Contact,
     pub steps: Vec<Entry>,
-    pub wanted: Option<Wanted>,
+    pub wanted: Option<RequestedBooking>,
     /// The cluster's current booking, with its service.
     pub current: Option<(AppointmentRow, String)>,
     pub holder: Option<Holder>,
@@ -94,7 +94,7 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn pending_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
-        let through = Some(Through { program: ActorId::default(), is_asserted: false });
+        let through = Some(ViaProgram { program: ActorId::default(), is_asserted: false });
         let (actor, mut count) = (Actor { id: person.id, role: person.role, unit: Some(unit), through }, 0);
         for item in rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)? {
             count += u32::from(

@@ -22,7 +22,7 @@ const MEND_EVERY: Duration = Duration::from_secs(30);
 pub(super) type Place = (u32, RequestId);
 
 /// An outbox entry with its position in the queue.
-pub(crate) struct Waiting {
+pub(crate) struct QueuedEntry {
     pub(super) position: u32,
     /// The size of the encrypted request, without the parts of a file.
     pub(super) bytes: u64,
@@ -31,7 +31,7 @@ pub(crate) struct Waiting {
     is_held: AtomicBool,
 }
 
-impl Waiting {
+impl QueuedEntry {
     pub(super) fn new(position: u32, bytes: usize, entry: Entry) -> Arc<Self> {
         Arc::new(Self { position, bytes: bytes as u64, entry, is_held: AtomicBool::new(false) })
     }
@@ -62,9 +62,9 @@ impl Waiting {
 pub(super) struct Queue {
     /// Until the files are loaded, the node accepts no provisional work, because it could not keep the order.
     pub(super) is_loaded: bool,
-    pub(super) requests: BTreeMap<Place, Arc<Waiting>>,
-    pub(super) files: BTreeMap<Place, Arc<Waiting>>,
-    by_request: BTreeMap<RequestId, Arc<Waiting>>,
+    pub(super) requests: BTreeMap<Place, Arc<QueuedEntry>>,
+    pub(super) files: BTreeMap<Place, Arc<QueuedEntry>>,
+    by_request: BTreeMap<RequestId, Arc<QueuedEntry>>,
     /// Files whose parts are still arriving.
     pub(super) arrivals: BTreeMap<RequestId, Arrival>,
     /// Requests that cannot be decrypted, and that no pending item reports yet.
@@ -85,7 +85,7 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) fn insert(&mut self, waiting: &Arc<Waiting>) {
+    pub(super) fn insert(&mut self, waiting: &Arc<QueuedEntry>) {
         self.last_position = self.last_position.max(waiting.position);
         self.by_request.insert(waiting.entry.origin.request, Arc::clone(waiting));
         if waiting.entry.file().is_some() {
@@ -104,7 +104,7 @@ impl Queue {
         }
     }
 
-    pub(super) fn remove(&mut self, waiting: &Waiting) {
+    pub(super) fn remove(&mut self, waiting: &QueuedEntry) {
         self.by_request.remove(&waiting.entry.origin.request);
         self.files.remove(&waiting.place());
         self.extension.take_if(|(made_at, _)| *made_at == waiting.entry.origin.made_at);
@@ -117,7 +117,7 @@ impl Queue {
         }
     }
 
-    pub(super) fn get(&self, request: RequestId) -> Option<Arc<Waiting>> {
+    pub(super) fn get(&self, request: RequestId) -> Option<Arc<QueuedEntry>> {
         self.by_request.get(&request).cloned()
     }
 
@@ -130,7 +130,7 @@ impl Queue {
     }
 
     /// Returns the requests and files after `position`, in the order in which they were made.
-    pub(super) fn after(&self, position: Option<u32>) -> Vec<Arc<Waiting>> {
+    pub(super) fn after(&self, position: Option<u32>) -> Vec<Arc<QueuedEntry>> {
         let from = (position.map_or(0, |position| position.saturating_add(1)), RequestId::default());
         let mut all: Vec<_> = self.requests.range(from..).chain(self.files.range(from..)).collect();
         all.sort_by_key(|(place, _)| **place);
@@ -150,7 +150,7 @@ impl Queue {
         u32::try_from(self.requests.len()).unwrap_or(u32::MAX) - self.changes
     }
 
-    pub(super) fn unheld_files(&self) -> impl Iterator<Item = &Arc<Waiting>> {
+    pub(super) fn unheld_files(&self) -> impl Iterator<Item = &Arc<QueuedEntry>> {
         self.files.values().filter(|file| !file.is_held())
     }
 

@@ -8,7 +8,7 @@ use super::settings::OutboxSettings;
 use super::shape::Action;
 use super::term::Phase;
 use crate::requests::{Error, Requests};
-use plantao_domain::rows::{self, Fate, ResultRow};
+use plantao_domain::rows::{self, DeliveryState, ResultRow};
 use plantao_domain::{ClusterTime, RequestId, UnitId};
 use plantao_node_raft::consensus::is_removed;
 
@@ -133,9 +133,9 @@ impl Requests {
             (queue.is_loaded, queue.is_full(settings), !queue.requests.is_empty())
         };
         // A peer that notices a restart late suspends this node for a moment. New writes must not overtake queued ones.
-        let recognition = self.consensus().recognition();
+        let rollback_detector = self.consensus().rollback_detector();
         let is_refused =
-            recognition.suspension().is_some() && !(has_requests && recognition.may_be_taken_for_a_clone());
+            rollback_detector.suspension().is_some() && !(has_requests && rollback_detector.may_be_taken_for_a_clone());
         let state = if self.accept_for_ms() == Some(0) {
             State::TurnedOff
         } else if unit.is_none() {
@@ -228,7 +228,7 @@ impl Requests {
         let waiting = self.outbox().queue().get(request);
         Ok(match (rows::request_result(&**self.state(), request)?, waiting) {
             // An approved file still has to be uploaded.
-            (None | Some(ResultRow { fate: Fate::Resolved, .. }), Some(waiting)) => {
+            (None | Some(ResultRow { fate: DeliveryState::Resolved, .. }), Some(waiting)) => {
                 RequestState::Waiting { made_at: waiting.entry.origin.made_at }
             }
             (Some(result), _) => RequestState::Delivered(result),

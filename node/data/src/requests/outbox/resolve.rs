@@ -3,7 +3,7 @@
 
 use super::entry::Entry;
 use super::shape::head;
-use super::{Offer, derived_id, derived_request};
+use super::{PreparedWrite, derived_id, derived_request};
 use crate::requests::clinic::hidden::has_hidden_parts;
 use crate::requests::pipeline::write::{Header, Written, envelope, tag};
 use crate::requests::{Caller, Draft, Error, Requests};
@@ -11,7 +11,7 @@ use plantao_domain::access::{Decision, decide};
 use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::AppointmentState::Arrived;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::patients::Merge;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, PendingRow};
@@ -84,7 +84,8 @@ impl Requests {
             let actor = self.checked_in_by(item, &steps, &draft)?.unwrap_or(actor);
             let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
-            let written = self.send(Offer { header: Header { request_id, ..header }, tag, actor, draft }, None).await?;
+            let written =
+                self.send(PreparedWrite { header: Header { request_id, ..header }, tag, actor, draft }, None).await?;
             self.applied(written).await?.confirmed()?;
         }
         Ok(())
@@ -118,7 +119,7 @@ impl Requests {
         }
         match (item.topic, item.object) {
             (Topic::Booking, Object::Appointment(id)) => {
-                let unknown = || refused(Rejection::Unknown { what: What::Appointment });
+                let unknown = || refused(Rejection::Unknown { what: ObjectKind::Appointment });
                 let mut wanted = self.wanted(id, steps)?.ok_or_else(unknown)?;
                 wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().time());
                 let mut drafts = wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
@@ -142,7 +143,7 @@ impl Requests {
                 Ok(Vec::new())
             }
             _ => {
-                let is_taken = is_created(steps) && item.code == Rejection::Exists { what: What::Record }.code();
+                let is_taken = is_created(steps) && item.code == Rejection::Exists { what: ObjectKind::Record }.code();
                 let names = self.author_names(steps.iter().map(|step| step.actor.id))?;
                 let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
                 let drafts = steps.iter().filter_map(|step| Some(naming(step.draft()?.clone(), other(step.actor.id))));

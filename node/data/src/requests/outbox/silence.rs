@@ -4,7 +4,7 @@
 use super::settings::PROVISIONAL_SPAN_MAX;
 use crate::requests::{Error, Requests};
 use plantao_domain::agenda::Slot;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
 use plantao_domain::{ClusterTime, Interval, NodeId, UnitId};
 use std::collections::BTreeMap;
@@ -89,7 +89,7 @@ impl Requests {
     /// # Errors
     /// The unit is not known, or this node has no keys.
     pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
-        let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(What::Unit))?;
+        let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.directory(unit, unit.as_bytes(), &row.content)?.name)
     }
 }

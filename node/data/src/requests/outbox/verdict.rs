@@ -11,9 +11,9 @@ use plantao_domain::agenda::Amendment;
 use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::imports::is_erased_or_hidden;
-use plantao_domain::layout::{self, Standing};
-use plantao_domain::provisional::{Held, NoteDelivery, Origin, Verdict, has_lost_access};
-use plantao_domain::rows::{self, Fate, KeyOwner};
+use plantao_domain::layout::{self, DesiredRole};
+use plantao_domain::provisional::{HeldRequest, NoteDelivery, Origin, Verdict, has_lost_access};
+use plantao_domain::rows::{self, DeliveryState, KeyOwner};
 use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault};
 use std::borrow::Cow;
 
@@ -35,10 +35,10 @@ impl Requests {
     }
 
     /// Holds a request that builds on the version of a request that failed.
-    pub(super) fn hold_behind(&self, entry: &Entry, failed: Option<Fate>) -> Result<Verdict, Error> {
+    pub(super) fn hold_behind(&self, entry: &Entry, failed: Option<DeliveryState>) -> Result<Verdict, Error> {
         let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
         let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
-        let joins = if let Some(Fate::Held { pending, .. }) = failed { Some(pending) } else { None };
+        let joins = if let Some(DeliveryState::Held { pending, .. }) = failed { Some(pending) } else { None };
         self.hold(entry, rejection.code(), joins)
     }
 
@@ -55,7 +55,7 @@ impl Requests {
         };
         let content = self.seal_step(owner, &Entry { key: None, ..entry.clone() })?;
         let (author, patient, object) = (entry.actor, entry.patient, entry.object());
-        Ok(Verdict::Held(Box::new(Held { topic, code, author, patient, object, joins, owner, content })))
+        Ok(Verdict::Held(Box::new(HeldRequest { topic, code, author, patient, object, joins, owner, content })))
     }
 
     /// Whether the object is already in the state that this draft asks for.
@@ -141,7 +141,8 @@ impl Requests {
         verdict: Verdict,
     ) -> Result<(), Error> {
         let earlier = rows::request_result(&**self.state(), entry.origin.request)?;
-        let is_after_approval = entry.file().is_some() && earlier.is_some_and(|row| row.fate == Fate::Resolved);
+        let is_after_approval =
+            entry.file().is_some() && earlier.is_some_and(|row| row.fate == DeliveryState::Resolved);
         self.propose_note(identity, NoteDelivery { origin: entry.origin.clone(), verdict, is_after_approval }).await
     }
 
@@ -188,8 +189,8 @@ impl Requests {
 /// The rows cannot be read.
 pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
     let (standings, mut items) = (layout::standings(view)?, Vec::new());
-    let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == Standing::Voter && *id != node);
-    for (&node, _) in standings.iter().filter(|(_, standing)| **standing != Standing::Removed) {
+    let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
+    for (&node, _) in standings.iter().filter(|(_, standing)| **standing != DesiredRole::Removed) {
         // A lone voter always has its majority, so it accepts no provisional work.
         let Some(unit) = rows::home_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
         // A unit already silent at the backup has worked alone for longer. Only a cluster with e-mail alerts has this row.

@@ -1,13 +1,13 @@
 //! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
 
 use super::sessions::Token;
-use crate::requests::outbox::Offer;
+use crate::requests::outbox::PreparedWrite;
 use crate::requests::people::{PROFILE, Profile};
 use crate::requests::{Draft, Error, Header, Requests, role_of};
 use futures_util::future::BoxFuture;
 use plantao_client_core::identity::{Identity, Kind, Scope};
 use plantao_client_core::transport::Leaf;
-use plantao_domain::command::Through;
+use plantao_domain::command::ViaProgram;
 use plantao_domain::people::NoteName;
 use plantao_domain::{Actor, ActorId, Command, ImportId, Role, UnitId, rows};
 use std::borrow::Cow;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub struct Caller {
     pub leaf: Arc<Leaf>,
-    pub person: Option<Named>,
+    pub person: Option<CallerCredential>,
     /// The short name of the unit in which the person acts.
     pub unit: Option<String>,
     /// Whether the call opts in to provisional work.
@@ -27,7 +27,7 @@ pub struct Caller {
 }
 
 #[derive(Clone)]
-pub enum Named {
+pub enum CallerCredential {
     Session(Token),
     /// A program that has signed in with its secret, and not a person.
     Program(Token),
@@ -64,7 +64,7 @@ impl Requests {
                 other => other?,
             };
             // Record the asserted person's name. With neither a leader nor an outbox, that is left to a later call.
-            if let Some(Named::Asserted { id, name, .. }) = &caller.person
+            if let Some(CallerCredential::Asserted { id, name, .. }) = &caller.person
                 && rows::asserted_name(seeing.view(), actor.id)?.is_none()
                 && (seeing.is_local() || self.consensus().status().leader.is_some())
             {
@@ -82,7 +82,10 @@ impl Requests {
             crate::requests::node_envelope(self.node(), actor, Command::NoteName(name), now, &*self.0.parts.entropy);
         let header = Header { request_id: own.request_id, not_after: own.not_after };
         match self
-            .send_or_keep(caller, Offer { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) })
+            .send_or_keep(
+                caller,
+                PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) },
+            )
             .await
         {
             Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
@@ -94,13 +97,13 @@ impl Requests {
         let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
         let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
         let (id, role, units): (_, _, Vec<UnitId>) = match named {
-            Named::Session(token) => {
+            CallerCredential::Session(token) => {
                 caller.check_is_page()?;
                 let (row, _) = self.session(token)?;
                 (row.id, row.duties().roles_by_use().first().copied().unwrap_or(row.role), row.units)
             }
-            Named::Program(_) => return Err(Error::Denied),
-            Named::Asserted { id, kind, .. } => {
+            CallerCredential::Program(_) => return Err(Error::Denied),
+            CallerCredential::Asserted { id, kind, .. } => {
                 let role = role_of(*kind)
                     .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
                 (self.person_id("asserted", &format!("{program} {id}"))?, role.ok_or(Error::Denied)?, Vec::new())
@@ -121,7 +124,7 @@ impl Requests {
             id,
             role,
             unit,
-            through: Some(Through { program, is_asserted: matches!(named, Named::Asserted { .. }) }),
+            through: Some(ViaProgram { program, is_asserted: matches!(named, CallerCredential::Asserted { .. }) }),
         })
     }
 

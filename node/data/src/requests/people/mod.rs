@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 use plantao_client_core::words::fold;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::people::{Amend, Invite, oversees};
 use plantao_domain::rows::{self, EmergencyRow, PersonRow};
 use plantao_domain::{Actor, ActorId, ClusterTime, Command, Rejection, Sealed};
@@ -110,7 +110,7 @@ impl Requests {
         if let Some(row) = rows::person(self.view(), id)?.filter(|row| row.ended_at.is_some()) {
             let former = self.profile(&row)?;
             if fold(&former.name) != fold(&profile.name) {
-                let taken = Rejection::Exists { what: What::Person };
+                let taken = Rejection::Exists { what: ObjectKind::Person };
                 return Err(Error::Rejected(taken, self.consensus().progress().index));
             }
             profile = former;

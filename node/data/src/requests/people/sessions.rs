@@ -1,6 +1,6 @@
 //! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
 
-use crate::requests::outbox::Offer;
+use crate::requests::outbox::PreparedWrite;
 use crate::requests::people::SECRETS;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::command::Tag;
@@ -185,7 +185,8 @@ impl Requests {
             },
             _ => Step::Fail,
         };
-        let is_read_only = self.consensus().status().leader.is_none() || self.consensus().disks_stop_writes().is_some();
+        let is_read_only =
+            self.consensus().status().leader.is_none() || self.consensus().low_disks_that_block_writes().is_some();
         let unlocking = row.filter(|_| matches!(claim, Claim::Unlock(_)));
         if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
             return Ok((self.unlock_alone(row, &step), id));
@@ -216,7 +217,7 @@ impl Requests {
         let secrets: Secrets =
             if sealed.0.is_empty() { Secrets::default() } else { self.open_person(id, SECRETS, &sealed)? };
         let password = password.clone();
-        let (fits, secrets) = self.run_password_hash(move || (secrets.fits(&password), secrets)).await?;
+        let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
         Ok(TriedPassword { id, row, checked, secrets, fits })
     }
 
@@ -237,7 +238,7 @@ impl Requests {
         self.check_password(&row, &new_password)?;
         let secrets: Secrets = self.open_person(row.id, SECRETS, &row.access.secrets)?;
         let salt = random(&*self.0.parts.entropy);
-        let change = move || secrets.fits(&password).then(|| secrets.with_password(&new_password, salt));
+        let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => Step::ChangePassword {
                 checked: Tag(digest::of_bytes(&row.access.secrets.0)),
@@ -283,7 +284,7 @@ impl Requests {
         let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
         let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(command));
         let _permit = self.admit()?;
-        self.send_or_keep(call.caller, Offer { header: call.header, tag, actor, draft }).await
+        self.send_or_keep(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
     }
 
     fn first_answer(&self, call: Call<'_>) -> Result<Option<Written>, Error> {

@@ -7,12 +7,12 @@
 use super::write::{envelope, tag};
 use crate::requests::imports::ImportDraft;
 use crate::requests::outbox::derived_request;
-use crate::requests::people::caller::Named;
+use crate::requests::people::caller::CallerCredential;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written, node_envelope};
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
-use plantao_domain::outcome::{Field, What};
+use plantao_domain::outcome::{Field, ObjectKind};
 use plantao_domain::{Actor, Command, Envelope, Outcome, Rejection, codec};
 use plantao_node_base::work::may_block_throughout;
 use std::collections::{BTreeMap, BTreeSet};
@@ -146,8 +146,10 @@ impl Requests {
             let mut alone = Envelope { command, proposed_at: self.consensus().time(), ..*outer };
             sketch.choose_role(&mut alone)?;
             let base = draft.needs().find_map(|object| bases.get(&object).copied());
-            let is_programs_patient =
-                matches!((&caller.person, &alone.command), (Some(Named::Program(_)), Command::RegisterPatient { .. }));
+            let is_programs_patient = matches!(
+                (&caller.person, &alone.command),
+                (Some(CallerCredential::Program(_)), Command::RegisterPatient { .. })
+            );
             if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
                 match sketch.add_to_sketch(&alone)? {
                     Outcome::Confirmed { changed: true, .. } => drop(bases.insert(object, at)),
@@ -155,7 +157,7 @@ impl Requests {
                     // this batch's writes.
                     Outcome::Confirmed { .. } if is_programs_patient => {
                         refused.insert(object);
-                        parts.push(Part::Refused(Rejection::Exists { what: What::Patient }));
+                        parts.push(Part::Refused(Rejection::Exists { what: ObjectKind::Patient }));
                         continue;
                     }
                     Outcome::Rejected(_) => drop(refused.insert(object)),

@@ -260,7 +260,7 @@ impl Draft {
     /// Describes the command that this draft will become. Debug builds compare the two descriptions at each write.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn description(&self) -> Description {
-        use plantao_domain::imports::Deed::{Retract, Undo, Write};
+        use plantao_domain::imports::ImportAction::{Retract, Undo, Write};
         let (creation, change) = (Description::creation, Description::change);
         match *self {
             Self::Patient { id, .. } => creation(Action::RegisterPatient, Object::Patient(id), id).imported(&[Write]),

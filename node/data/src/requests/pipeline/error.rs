@@ -24,7 +24,7 @@ pub enum Error {
     UnknownUnit,
     /// No such object.
     #[error("{}", text!("code-UNKNOWN_OBJECT.unknown", what = _0))]
-    NotFound(plantao_domain::outcome::What),
+    NotFound(plantao_domain::outcome::ObjectKind),
     /// A read showed that the rules would reject the request, so nothing was proposed.
     #[error("{0}")]
     Rejected(Rejection, u64),

@@ -16,7 +16,7 @@ const ENTRIES_MAX: usize = 20_000;
 
 /// The two times that explain a rejection for a time limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Late {
+pub struct DeadlineTimes {
     /// The request's limit.
     pub not_after: ClusterTime,
     /// The time according to the cluster's clocks.
@@ -31,8 +31,8 @@ impl Requests {
         request: RequestId,
         not_after: ClusterTime,
         (outcome, index): (&Outcome, u64),
-    ) -> Option<Late> {
-        let late = Late { not_after, now: self.consensus().clock_time() };
+    ) -> Option<DeadlineTimes> {
+        let late = DeadlineTimes { not_after, now: self.consensus().clock_time() };
         match outcome {
             // A limit that is too far ahead now was also too far ahead for any earlier copy.
             Outcome::Rejected(Rejection::LifetimeTooLong) => Some(late),

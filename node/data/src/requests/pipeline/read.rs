@@ -11,14 +11,14 @@ use futures_util::future::BoxFuture;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use plantao_message::Phrase;
 use plantao_node_store::crypto::Kind;
-use plantao_node_store::journal::Read;
+use plantao_node_store::journal::ReadEvent;
 
 /// How fresh an answer must be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -236,7 +236,7 @@ impl Requests {
         if shown.is_some() && self.is_overdue_for(actor) && !self.stays_readable(actor, object, patient)? {
             return Err(Error::CutOffTooLong);
         }
-        let read = Read { actor: *actor, at: self.consensus().time(), object, patient, shown };
+        let read = ReadEvent { actor: *actor, at: self.consensus().time(), object, patient, shown };
         Ok(self.journal().note(read).await?)
     }
 
@@ -256,9 +256,9 @@ impl Requests {
         let row = rows::patient(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         self.may_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
-        let row = row.ok_or(Error::NotFound(What::Patient))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(id)?;
-        let version = shown(What::Patient, version, row.version)?;
+        let version = shown(ObjectKind::Patient, version, row.version)?;
         self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
         let open = if version == row.version {
             self.open_with_duplicates(id, &row)
@@ -299,7 +299,7 @@ impl Requests {
         version: u32,
     ) -> Result<OpenPatient, Error> {
         let Some(kept) = rows::patient_version(self.view(), id, version)? else {
-            return self.check_not_erased(id).and(Err(Error::NotFound(What::Patient)));
+            return self.check_not_erased(id).and(Err(Error::NotFound(ObjectKind::Patient)));
         };
         let content = self.open_demographics(id, version, &kept.content)?.with_whole_name(version);
         let merged_into = rows::same_person(self.view(), id)?.first().copied().filter(|main| *main != id);
@@ -343,7 +343,7 @@ impl Requests {
         let row = rows::appointment(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
-        let row = row.ok_or(Error::NotFound(What::Appointment))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
         if !content {
             return Ok((row, Vec::new(), String::new()));
         }
@@ -468,7 +468,7 @@ impl Requests {
             return Ok(None);
         };
         let is_allowed = decide(&actor, Module::Records, Action::Read, Some(row.unit)) == Decision::Allowed;
-        let version = shown(What::Record, version, row.version).ok().filter(|_| is_allowed);
+        let version = shown(ObjectKind::Record, version, row.version).ok().filter(|_| is_allowed);
         Ok(version.map(|version| (actor, row.patient, version)))
     }
 
@@ -477,8 +477,8 @@ impl Requests {
         let row = rows::record(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.may_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
-        let row = row.ok_or(Error::NotFound(What::Record))?;
-        let mut version = shown(What::Record, version, row.version)?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Record))?;
+        let mut version = shown(ObjectKind::Record, version, row.version)?;
         if planted(Bug::OlderVersionShown) && version > 1 && self.consensus().progress().index.is_multiple_of(16) {
             version -= 1;
         }
@@ -491,7 +491,7 @@ impl Requests {
         row: rows::RecordRow,
         version: u32,
     ) -> Result<OpenRecord, Error> {
-        let kept = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))?;
+        let kept = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
         let reason = match &kept.reason {
             Some(reason) => {
@@ -519,7 +519,7 @@ impl Requests {
     ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
-        unit.ok_or(Error::NotFound(What::Patient))?;
+        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         if after.is_none() {
             self.note_list_of_program(actor, Object::Many, patient).await?;
@@ -533,7 +533,7 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub fn record_step(&self, id: RecordId, version: u32) -> Result<rows::RecordVersionRow, Error> {
-        rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))
+        rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))
     }
 
     /// A consent with its document.
@@ -544,9 +544,9 @@ impl Requests {
         let row = rows::consent(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.may_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
-        let row = row.ok_or(Error::NotFound(What::Consent))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Consent))?;
         self.note(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
-        let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(What::Consent))?;
+        let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(ObjectKind::Consent))?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
         Ok((row, document))
     }
@@ -570,7 +570,7 @@ impl Requests {
         } else {
             self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
         }
-        unit.ok_or(Error::NotFound(What::Patient))?;
+        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
         Ok(of_person(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
@@ -583,7 +583,7 @@ pub(in crate::requests) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> boo
 }
 
 /// Returns the version that a response shows: the requested one, or the current one for 0.
-fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
+fn shown(what: ObjectKind, asked: u32, current: u32) -> Result<u32, Error> {
     match asked {
         0 => Ok(current),
         // Versions count from 1 without gaps.

@@ -6,7 +6,7 @@ use crate::requests::{Draft, Error, Requests};
 use plantao_domain::agenda::Overlap;
 use plantao_domain::bounds::NO_TOKEN;
 use plantao_domain::command::{Command, Sealed, Tag};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::people::BreakGlass;
 use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::*;
@@ -73,7 +73,7 @@ impl Requests {
         object: &[u8; 16],
         frame: &Sealed,
     ) -> Result<DirectoryContent, Error> {
-        let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         let binding = Binding { owner: Owner::Unit(unit), object, version: 1, kind: Kind::Directory };
         content::decode(&self.open(&key, binding, frame)?).ok_or(Error::Damaged)
     }
@@ -84,7 +84,7 @@ impl Requests {
         version: u32,
         frame: &Sealed,
     ) -> Result<DemographicsContent, Error> {
-        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(What::Patient))?;
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.open_demographics_with(&key, patient, version, frame)
     }
 
@@ -111,14 +111,18 @@ impl Requests {
         if frame.0.is_empty() {
             return Ok(Vec::new());
         }
-        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(What::Patient))?;
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         let binding = Binding { owner: Owner::Patient(patient), object, version, kind };
         Ok(self.open(&key, binding, frame)?.to_vec())
     }
 
     /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
     /// only at the read index.
-    pub(in crate::requests) async fn existing_key(&self, owner: KeyOwner, what: What) -> Result<Arc<DataKey>, Error> {
+    pub(in crate::requests) async fn existing_key(
+        &self,
+        owner: KeyOwner,
+        what: ObjectKind,
+    ) -> Result<Arc<DataKey>, Error> {
         if let Some(key) = self.key(owner)? {
             return Ok(key);
         }
@@ -127,9 +131,9 @@ impl Requests {
     }
 
     /// The patient of an object that must exist.
-    pub(in crate::requests) async fn patient_of<T>(
+    pub(in crate::requests) async fn existing_row<T>(
         &self,
-        what: What,
+        what: ObjectKind,
         find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
     ) -> Result<T, Error> {
         if let Some(found) = find(self.view())? {
@@ -176,7 +180,7 @@ impl Requests {
         reason: Option<String>,
     ) -> Result<Overlap, Error> {
         let Some(reason) = reason else { return Ok(Overlap::Refuse) };
-        let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
         let binding = Binding {
             owner: Owner::Unit(unit),
             object: appointment.as_bytes(),
@@ -215,17 +219,15 @@ impl Requests {
             Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,
             Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
-                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
-                let binding = of_patient(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
                 Command::BreakGlass(BreakGlass(patient, self.seal_text(&key, binding, &reason)))
             }
             Draft::Hold(patient, reason) => self.hold_command(patient, &reason).await?,
             Draft::Block(mut blocking, name) => {
-                let unit = self.patient_of(What::Practitioner, |view| blocking.unit(view)).await?;
-                let (key, content) = (
-                    self.existing_key(KeyOwner::Unit(unit), What::Unit).await?,
-                    DirectoryContent { name, ..DirectoryContent::default() },
-                );
+                let unit = self.existing_row(ObjectKind::Practitioner, |view| blocking.unit(view)).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let content = DirectoryContent { name, ..DirectoryContent::default() };
                 blocking.block.reason = self.seal_directory(&key, unit, blocking.block.id.as_bytes(), &content);
                 Command::BlockTime(blocking)
             }
@@ -237,18 +239,18 @@ impl Requests {
                 Command::RegisterUnit { unit: id, slug, key: wrapped, content }
             }
             Draft::Practitioner { id, unit, content } => {
-                let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
                 let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterPractitioner { practitioner: id, unit, content }
             }
             Draft::Room { id, unit, content } => {
-                let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
                 let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterRoom { room: id, unit, content }
             }
             Draft::Patient { id, unit, content } => self.registration(id, unit, content, None)?,
             Draft::AmendPatient { id, seen_version, mut content, reason } => {
-                let key = self.existing_key(KeyOwner::Patient(id), What::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
                 if content.social_name.is_none() || content.death.is_none() {
                     let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
                     if let Some(seen) = seen.await? {
@@ -259,13 +261,13 @@ impl Requests {
                 let tokens = self.tokens(&content)?;
                 let version = seen_version.saturating_add(1);
                 let content = self.seal_demographics(&key, id, version, &content);
-                let binding = of_patient(id, id.as_bytes(), version, Kind::Reason);
+                let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
                 let reason = (!reason.is_empty()).then(|| self.seal_text(&key, binding, &reason));
                 Command::AmendPatient { patient: id, seen_version, tokens, content, reason }
             }
             Draft::Book { id, patient, slot, encaixe_reason, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
-                let binding = of_patient(patient, id.as_bytes(), 1, Kind::Appointment);
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
                 let content = if document.is_empty() { Sealed::default() } else { self.seal(&key, binding, &document) };
                 let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
                 Command::Book { appointment: id, patient, slot, overlap, content, tokens: self.tokens_of(&document)? }
@@ -275,9 +277,9 @@ impl Requests {
                 Command::MoveAppointment { appointment: id, seen_version, slot, overlap }
             }
             Draft::State { id, seen_version, state, reason } => {
-                let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
-                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
                 let reason = self.seal_text(&key, binding, &reason);
                 Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
             }
@@ -289,23 +291,23 @@ impl Requests {
                 self.amend_booking((id, seen_version), &document, |it| agenda::Amendment::Document(it, tokens)).await?
             }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
-                let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Record), &document);
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let content = self.seal(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Record), &document);
                 Command::AddRecord { record: id, patient, unit, kind, authored_at, content }
             }
             Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
-                let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
                 let version = seen_version.saturating_add(1);
-                let binding = |kind| of_patient(row.patient, id.as_bytes(), version, kind);
+                let binding = |kind| patient_binding(row.patient, id.as_bytes(), version, kind);
                 let reason = self.seal_text(&key, binding(Kind::Reason), &reason);
                 let content = self.seal(&key, binding(Kind::Record), &document);
                 Command::AmendRecord { record: id, seen_version, reason, content, authored_at }
             }
             Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
-                let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
-                let binding = |version, kind| of_patient(row.patient, id.as_bytes(), version, kind);
+                let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
                 let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
                 let Some(seen) = seen.await? else {
                     let stale = Rejection::StaleVersion { current: row.version };
@@ -326,15 +328,15 @@ impl Requests {
                 })
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
-                let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Consent), &document);
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let content = self.seal(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Consent), &document);
                 Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, content }
             }
             Draft::WithdrawFile(image, reason) => self.withdrawal(image, &reason).await?,
             Draft::RevokeConsent { id, seen_version, reason } => {
-                let row = self.patient_of(What::Consent, |view| rows::consent(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
-                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
                 Command::RevokeConsent { consent: id, seen_version, reason: self.seal_text(&key, binding, &reason) }
             }
         })
@@ -346,9 +348,9 @@ impl Requests {
         text: &[u8],
         amendment: impl FnOnce(Sealed) -> agenda::Amendment,
     ) -> Result<Command, Error> {
-        let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
-        let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
-        let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+        let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+        let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
         let amendment = amendment(if text.is_empty() { Sealed::default() } else { self.seal(&key, binding, text) });
         Ok(Command::AmendAppointment(agenda::AmendAppointment { appointment: id, seen_version, amendment }))
     }
@@ -380,11 +382,16 @@ impl Requests {
     }
 
     fn seal_demographics(&self, key: &DataKey, id: PatientId, version: u32, content: &DemographicsContent) -> Sealed {
-        let binding = of_patient(id, id.as_bytes(), version, Kind::Demographics);
+        let binding = patient_binding(id, id.as_bytes(), version, Kind::Demographics);
         self.seal(key, binding, &Zeroizing::new(content::encode(content)))
     }
 }
 
-pub(in crate::requests) fn of_patient(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
+pub(in crate::requests) fn patient_binding(
+    patient: PatientId,
+    object: &[u8; 16],
+    version: u32,
+    kind: Kind,
+) -> Binding<'_> {
     Binding { owner: Owner::Patient(patient), object, version, kind }
 }

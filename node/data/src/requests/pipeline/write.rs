@@ -2,8 +2,8 @@
 
 use crate::deadline;
 use crate::requests::Caller;
-use crate::requests::outbox::{Offer, Taken};
-use crate::requests::{Draft, Error, Late, REQUEST_TIME_MAX, Requests};
+use crate::requests::outbox::{OutboxDecision, PreparedWrite};
+use crate::requests::{DeadlineTimes, Draft, Error, REQUEST_TIME_MAX, Requests};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_domain::command::{Envelope, Tag};
@@ -33,7 +33,7 @@ pub struct Written {
     /// The log index at which the request was decided.
     pub index: u64,
     /// Set if the caller's wrong clock explains a rejection.
-    pub late: Option<Late>,
+    pub late: Option<DeadlineTimes>,
     /// Whether the outcome comes only from this node's forecast.
     pub is_provisional: bool,
 }
@@ -81,7 +81,7 @@ impl Requests {
             self.check_write_of_program(caller, Some(&draft)).await?;
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
-            let offer = Offer { header, tag, actor, draft };
+            let offer = PreparedWrite { header, tag, actor, draft };
             let written = match caller.accepts_provisional {
                 true => Box::pin(self.send_or_keep(caller, offer)).await,
                 false => self.without_forecast().send(offer, caller.import).await,
@@ -94,15 +94,23 @@ impl Requests {
         })
     }
 
-    pub(in crate::requests) async fn send_or_keep(&self, caller: &Caller, offer: Offer) -> Result<Written, Error> {
+    pub(in crate::requests) async fn send_or_keep(
+        &self,
+        caller: &Caller,
+        offer: PreparedWrite,
+    ) -> Result<Written, Error> {
         match self.offer(caller, offer).await? {
-            Taken::Answered(written) => Ok(written),
-            Taken::Passed(offer) => self.without_forecast().send(*offer, caller.import).await,
+            OutboxDecision::Answered(written) => Ok(written),
+            OutboxDecision::Passed(offer) => self.without_forecast().send(*offer, caller.import).await,
         }
     }
 
-    pub(in crate::requests) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
-        let Offer { header, tag, actor, mut draft } = offer;
+    pub(in crate::requests) async fn send(
+        &self,
+        offer: PreparedWrite,
+        import: Option<ImportId>,
+    ) -> Result<Written, Error> {
+        let PreparedWrite { header, tag, actor, mut draft } = offer;
         self.keep_hidden_members(&actor, import, &mut draft).await?;
         let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
         let command = self.command(draft).await?;
@@ -110,8 +118,11 @@ impl Requests {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
         }
         let written = self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await?;
-        let old_key = Outcome::Rejected(Rejection::Invalid { field: Field::Content });
-        let Some(draft) = with_new_key.filter(|_| written.outcome == old_key) else { return Ok(written) };
+        let is_key_outdated = written.outcome == Outcome::Rejected(Rejection::Invalid { field: Field::Content });
+        let draft = match with_new_key {
+            Some(draft) if is_key_outdated => draft,
+            _ => return Ok(written),
+        };
         // A rotation has ended the epoch of the new key. The first request id keeps its rejection, so the write is resent under
         // another id. A retry by the caller comes here again, and then finds the registration.
         self.applied(written).await?;
@@ -138,7 +149,7 @@ impl Requests {
             }
             // Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix it.
             if !matches!(envelope.actor.role, Role::Node | Role::Operator)
-                && let Some(low) = self.consensus().disks_stop_writes()
+                && let Some(low) = self.consensus().low_disks_that_block_writes()
             {
                 let members = self.consensus().status().members;
                 let voters = members.iter().filter(|member| member.voter).count();

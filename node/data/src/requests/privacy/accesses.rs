@@ -20,14 +20,14 @@ pub struct Question {
 }
 
 /// An access: one audit entry, or the last time on one day that one person saw the patient's name in an agenda.
-pub struct Deed {
+pub struct AccessEvent {
     pub entry: AuditEntry,
     pub count: u32,
     pub first_at: ClusterTime,
 }
 
 pub struct Access {
-    pub deed: Deed,
+    pub deed: AccessEvent,
     pub name: String,
     /// Empty unless the person had another name at that time.
     pub name_then: String,
@@ -69,7 +69,7 @@ impl Requests {
     }
 
     /// Returns one page of accesses, in the order of the audit trail.
-    pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<Deed>, Error> {
+    pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AccessEvent>, Error> {
         let view = &**self.state();
         let registrations = rows::same_person(view, question.patient)?;
         let only_in = self.limit_of(actor, &registrations)?;
@@ -88,8 +88,9 @@ impl Requests {
                 }
                 _ => Ok(entry.sequence),
             };
-            let (count, first_at) = page.get(&key).map_or((0, entry.at), |deed: &Deed| (deed.count, deed.first_at));
-            page.insert(key, Deed { count: count.saturating_add(1), first_at: first_at.min(entry.at), entry });
+            let (count, first_at) =
+                page.get(&key).map_or((0, entry.at), |deed: &AccessEvent| (deed.count, deed.first_at));
+            page.insert(key, AccessEvent { count: count.saturating_add(1), first_at: first_at.min(entry.at), entry });
             if page.len() < PAGE_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         let mut page = Vec::from_iter(page.into_values());
@@ -97,7 +98,7 @@ impl Requests {
         Ok(page)
     }
 
-    pub(in crate::requests) fn named(&self, entries: Vec<Deed>) -> Result<Vec<Access>, Error> {
+    pub(in crate::requests) fn named(&self, entries: Vec<AccessEvent>) -> Result<Vec<Access>, Error> {
         let view = &**self.state();
         let certificates = certificates(view)?;
         let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.name_of(id), Ok);

@@ -10,14 +10,14 @@ pub(crate) mod tokens;
 
 use super::people::or_erased;
 use super::{Error, Requests};
-use crate::requests::pipeline::seal::of_patient;
+use crate::requests::pipeline::seal::patient_binding;
 use plantao_client_core::Id;
 use plantao_client_core::archive::{ErasedKey, ErasureList, PublicKey};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::Tag;
-use plantao_domain::outcome::What;
-use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, Listed, LoadList, Retention, SetHold};
+use plantao_domain::outcome::ObjectKind;
+use plantao_domain::privacy::{self, ErasureListEntry, HoldRow, LISTED_MAX, LoadList, Retention, SetHold};
 use plantao_domain::rows::{self, KeyOwner, ListSignature};
 use plantao_domain::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault};
 use plantao_message::Phrase;
@@ -75,7 +75,7 @@ impl Requests {
         patient: PatientId,
     ) -> Result<Result<(Retention, Vec<OpenHold>), ClusterTime>, Error> {
         let actor = self.may_in_privacy(actor, Action::Review).await?;
-        let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(What::Patient))?;
+        let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         let Some(term) = privacy::retention(self.view(), patient)? else {
             return Ok(Err(row.erased_at.unwrap_or_default()));
         };
@@ -117,7 +117,7 @@ impl Requests {
 
     async fn open_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<OpenHold, Error> {
         self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
-        let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         let reason =
             self.key_even_if_hidden(patient).await.and_then(|key| Ok(self.open(&key, binding, &row.reason)?.to_vec()));
         let row = HoldRow { lifted_by: privacy::first_lifter(self.view(), &row)?, ..row };
@@ -126,7 +126,7 @@ impl Requests {
 
     pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
         let key = self.key_even_if_hidden(patient).await?;
-        let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         Ok(Command::SetHold(SetHold(patient, self.seal_text(&key, binding, reason))))
     }
 
@@ -138,7 +138,7 @@ impl Requests {
             Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
                 self.open_key(owner, &wrapped)
             }
-            _ => self.existing_key(owner, What::Patient).await,
+            _ => self.existing_key(owner, ObjectKind::Patient).await,
         }
     }
 
@@ -227,7 +227,12 @@ impl Requests {
 
     /// Hides the patients who may have changed since their listed erasure, and returns the other lines. Each hidden patient gets
     /// a separate doubted erasure, because each needs a separate decision.
-    async fn hide_changed(&self, actor: Actor, lines: Vec<Listed>, loaded: &mut Loaded) -> Result<Vec<Listed>, Error> {
+    async fn hide_changed(
+        &self,
+        actor: Actor,
+        lines: Vec<ErasureListEntry>,
+        loaded: &mut Loaded,
+    ) -> Result<Vec<ErasureListEntry>, Error> {
         let state = self.state().clone();
         let judging = blocking(move || {
             let judge = |line| may_be_changed(&*state, &line).map(|is_changed| (line, is_changed));
@@ -260,10 +265,10 @@ impl Requests {
 /// As [`privacy::is_changed_since`], which assumes that an erasure is older than a restore. A newer erasure comes from a parallel
 /// timeline, and the point where the timelines forked is unknown. The rule itself must not change, because existing logs hold
 /// entries that it has accepted.
-fn may_be_changed(view: &dyn View, line: &Listed) -> Result<bool, ViewFault> {
+fn may_be_changed(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
     match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
         Some(last) if last.at >= line.at => privacy::is_changed_since(view, line),
-        Some(_) => privacy::is_changed_since(view, &Listed { at: ClusterTime::MIN, ..*line }),
+        Some(_) => privacy::is_changed_since(view, &ErasureListEntry { at: ClusterTime::MIN, ..*line }),
         None => line.patient.map_or(Ok(false), |patient| Ok(!rows::is_erased(view, patient)?)),
     }
 }

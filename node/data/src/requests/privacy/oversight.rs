@@ -43,7 +43,7 @@ struct StatisticsBatch {
 }
 
 /// The human-readable description of a person or a program.
-pub struct Known {
+pub struct ActorDescription {
     pub id: ActorId,
     pub login: String,
     pub name: String,
@@ -87,7 +87,7 @@ impl Requests {
     ///
     /// # Errors
     /// This node has no root key.
-    pub fn known(&self, grantee: &Grantee, role_name: fn(Role) -> &'static str) -> Result<Known, Error> {
+    pub fn known(&self, grantee: &Grantee, role_name: fn(Role) -> &'static str) -> Result<ActorDescription, Error> {
         Ok(match grantee {
             Grantee::Person { id, duties, .. } => {
                 let (profile, mut units) = (self.profile_of(*id)?.unwrap_or_default(), Vec::new());
@@ -95,13 +95,13 @@ impl Requests {
                     units.extend(rows::unit(self.view(), *unit)?.map(|row| row.slug));
                 }
                 let roles = duties.roles().into_iter().map(role_name).collect();
-                Known { id: *id, login: profile.login, name: profile.name, roles, units }
+                ActorDescription { id: *id, login: profile.login, name: profile.name, roles, units }
             }
             Grantee::SecretHolder { id, grant, .. } => {
                 let name = self.profile_of(*id)?.unwrap_or_default().login;
                 let unit = grant.unit.map(|unit| rows::unit(self.view(), unit)).transpose()?.flatten();
                 let units = Vec::from_iter(unit.map(|row| row.slug));
-                Known { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
+                ActorDescription { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
             }
             Grantee::Program { identity, .. } => {
                 let identity: Identity = identity.parse().map_err(|_| Error::Damaged)?;
@@ -113,7 +113,7 @@ impl Requests {
                 };
                 let (id, name) = (ActorId::from_bytes(identity.actor_id()), short_name(&identity));
                 let roles = Vec::from_iter(identity.kind().map(|kind| kind.as_str()));
-                Known { id, login: name.clone(), name, roles, units }
+                ActorDescription { id, login: name.clone(), name, roles, units }
             }
         })
     }

@@ -11,7 +11,7 @@ use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::{ChartRecord, DemographicsContent, Error, Gap, ImageContent, OpenPatient, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::Object;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::oversight::{CopyRow, matter};
 use plantao_domain::rows::{
     self, AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
@@ -170,7 +170,7 @@ impl Requests {
     /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
     pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
         let (actor, people) = self.copy_permission(actor, number).await?;
-        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(What::Image))?;
+        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
             self.note(&actor, row.shelf().object(id), row.patient, None).await?;
             return Err(Error::Denied);

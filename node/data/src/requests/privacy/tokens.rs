@@ -1,7 +1,7 @@
 //! Keeps programs and imports from registering an erased patient again (docs/decisions/security.md).
 
 use crate::requests::people::{binding, people_key};
-use crate::requests::pipeline::{content, seal::of_patient};
+use crate::requests::pipeline::{content, seal::patient_binding};
 use crate::requests::programs::identifier_values;
 use crate::requests::{DemographicsContent, Error, Requests};
 use plantao_client_core::words::fold;
@@ -74,7 +74,8 @@ pub(crate) fn missing_erasure_tokens(
     let Ok(own_key) = own_erasure_key(keyring) else { return Ok(None) };
     let (mut tokens, mut is_missing) = (Vec::new(), false);
     for version in (1..=row.version).rev() {
-        let context = of_patient(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
+        let context =
+            patient_binding(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
         let stored = rows::patient_version(view, patient, version)?;
         // A version that cannot be decrypted must not block the erasure.
         let Some(person) =

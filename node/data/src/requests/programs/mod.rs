@@ -17,7 +17,7 @@ pub(in crate::requests) use document::{
 };
 pub use selection::{Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type};
 
-use crate::requests::people::caller::Named;
+use crate::requests::people::caller::CallerCredential;
 use crate::requests::people::sessions::Token;
 use crate::requests::people::{PROFILE, Profile};
 use crate::requests::{Caller, Error, Requests};
@@ -69,7 +69,7 @@ impl Requests {
 
     /// Returns the calling program, or `None` for a call without a program's token.
     pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>, Error> {
-        let Some(Named::Program(token)) = &caller.person else { return Ok(None) };
+        let Some(CallerCredential::Program(token)) = &caller.person else { return Ok(None) };
         caller.check_is_page()?;
         Box::pin(self.program_that(token.person, &|row, now| row.takes_token(token.digest, now))).await.map(Some)
     }

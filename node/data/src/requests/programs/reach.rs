@@ -8,7 +8,7 @@ use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::people::programs::program;
 use plantao_domain::rows::{self, AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Command, Interval, PatientId, UnitId, View, ViewFault};
@@ -157,7 +157,7 @@ impl Requests {
     pub async fn unit_of_chart(&self, actor: &Actor, patient: PatientId) -> Result<UnitId, Error> {
         match actor.unit {
             Some(own) => Ok(own),
-            None => Ok(self.patient_of(What::Patient, |view| rows::patient(view, patient)).await?.unit),
+            None => Ok(self.existing_row(ObjectKind::Patient, |view| rows::patient(view, patient)).await?.unit),
         }
     }
 

@@ -9,7 +9,7 @@ use super::walk::Walk;
 use crate::requests::{Caller, Error, Gap, ImageContent, Requests};
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::outcome::{Resource, What};
+use plantao_domain::outcome::{ObjectKind, Resource};
 use plantao_domain::{Actor, AppointmentId, ConsentId, ImageId, PatientId, RecordId, UnitId, images, rows};
 use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::Kind;
@@ -52,11 +52,11 @@ impl Requests {
     /// Checks that a program may download the file. Other callers always pass.
     pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
         let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
-        Box::pin(self.permitted(&program.actor(), Object::Image(file), What::Image)).await.map(drop)
+        Box::pin(self.permitted(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
     }
 
     /// Checks that the program may see the object, or may learn that it is gone. A refusal is audited.
-    async fn permitted(&self, actor: &Actor, object: Object, what: What) -> Result<Head, Error> {
+    async fn permitted(&self, actor: &Actor, object: Object, what: ObjectKind) -> Result<Head, Error> {
         let view = self.view();
         let head = Head::of(view, object)?.ok_or(Error::NotFound(what))?;
         if head.is_in_role(view, actor)?
@@ -137,7 +137,7 @@ impl Requests {
     async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.may_read(actor, module, actor.unit, object, Some(patient)).await?;
-        if self.permitted(actor, Object::Patient(patient), What::Patient).await?.is_gone {
+        if self.permitted(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
             return Err(Error::Erased);
         }
         self.note(actor, object, Some(patient), Some(0)).await
@@ -146,10 +146,10 @@ impl Requests {
     fn unit_of_resource(&self, resource: Resource) -> Result<UnitId, Error> {
         match resource {
             Resource::Practitioner(id) => {
-                Ok(rows::practitioner(self.view(), id)?.ok_or(Error::NotFound(What::Practitioner))?.unit)
+                Ok(rows::practitioner(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Practitioner))?.unit)
             }
-            Resource::Room(id) => Ok(rows::room(self.view(), id)?.ok_or(Error::NotFound(What::Room))?.unit),
-            Resource::Patient(_) => Err(Error::NotFound(What::Unit)),
+            Resource::Room(id) => Ok(rows::room(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Room))?.unit),
+            Resource::Patient(_) => Err(Error::NotFound(ObjectKind::Unit)),
         }
     }
 

@@ -4,7 +4,7 @@ use crate::requests::{Gap, ImageContent, OpenPatient, OpenRecord};
 use plantao_domain::agenda::Block;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::AppointmentState;
-use plantao_domain::outcome::{Resource, What};
+use plantao_domain::outcome::{ObjectKind, Resource};
 use plantao_domain::rows::{AppointmentRow, ConsentRow, ImageRow};
 use plantao_domain::view::Order;
 use plantao_domain::{ClusterTime, Interval, PatientId, PractitionerId, RoomId, UnitId};
@@ -86,13 +86,13 @@ impl Type {
         }
     }
 
-    pub(super) const fn area(self) -> (Module, What) {
+    pub(super) const fn area(self) -> (Module, ObjectKind) {
         match self {
-            Self::Patient => (Module::Patients, What::Patient),
-            Self::Appointment => (Module::Agenda, What::Appointment),
-            Self::Consent => (Module::Consents, What::Consent),
-            Self::Document => (Module::Documents, What::Image),
-            Self::Record(_) => (Module::Records, What::Record),
+            Self::Patient => (Module::Patients, ObjectKind::Patient),
+            Self::Appointment => (Module::Agenda, ObjectKind::Appointment),
+            Self::Consent => (Module::Consents, ObjectKind::Consent),
+            Self::Document => (Module::Documents, ObjectKind::Image),
+            Self::Record(_) => (Module::Records, ObjectKind::Record),
         }
     }
 }

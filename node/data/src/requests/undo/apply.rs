@@ -15,10 +15,10 @@ use crate::requests::Caller;
 use crate::requests::pipeline::write::{envelope, tag};
 use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
 use plantao_domain::access::{Decision, decide};
-use plantao_domain::agenda::Returned;
+use plantao_domain::agenda::BookingToRestore;
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::command::Envelope;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows;
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId};
@@ -94,9 +94,9 @@ impl Requests {
         restore: RestoreId,
         (unit, reason): (UnitId, &str),
         at: ClusterTime,
-        items: Vec<Returned>,
+        items: Vec<BookingToRestore>,
     ) -> Result<Command, Error> {
-        let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
         let reason = self.seal(&key, reason_of(&restore, unit), reason.as_bytes());
         Ok(Command::ReturnAppointments { restore, unit, reason, at, items })
     }

@@ -2,9 +2,9 @@
 //! and the domain rules still decide.
 
 use super::cycles::{self, Move};
-use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
+use super::plan::{Item, ItemWithUnits, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
-use plantao_domain::agenda::{Earlier, RESTORE_BOOKINGS_MAX, Returned, holders, is_retired};
+use plantao_domain::agenda::{BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, holders, is_retired};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ClusterTime, View, ViewFault};
 
@@ -14,7 +14,7 @@ pub(super) fn compare(
     scope: &Scope,
     since: ClusterTime,
     id: AppointmentId,
-) -> Result<Found, ViewFault> {
+) -> Result<ItemWithUnits, ViewFault> {
     let Some(row) = rows::appointment(view, id)? else { return Ok(None) };
     if row.changed_at <= since || !scope.covers_patient(row.patient) {
         return Ok(None);
@@ -113,10 +113,10 @@ pub(super) fn sort(view: &dyn View, plan: &mut Plan) -> Result<(), ViewFault> {
 }
 
 /// Converts an item that is to be restored into its form in the log. Returns `None` if the item is not a booking.
-pub(super) fn returned(item: &Item) -> Option<Returned> {
+pub(super) fn returned(item: &Item) -> Option<BookingToRestore> {
     let Subject::Appointment { id, .. } = item.subject else { return None };
-    let to = item.to.filter(|_| item.step == Step::Return).map_or(Earlier::Cancelled, Earlier::Version);
-    Some(Returned { appointment: id, seen_version: item.seen, to })
+    let to = item.to.filter(|_| item.step == Step::Return).map_or(RestoreTarget::Cancelled, RestoreTarget::Version);
+    Some(BookingToRestore { appointment: id, seen_version: item.seen, to })
 }
 
 #[cfg(test)]

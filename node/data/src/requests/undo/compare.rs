@@ -2,7 +2,7 @@
 //! and skips objects that are the same.
 
 use super::bookings;
-use super::plan::{Denied, Found, Item, Obstacle, Plan, Step, Subject, Target, Written, target};
+use super::plan::{Denied, Item, ItemWithUnits, Obstacle, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
 use super::trail;
 use crate::requests::{Error, Requests};
@@ -67,7 +67,7 @@ impl Requests {
         Ok(plan)
     }
 
-    fn record_since(&self, scope: &Scope, since: ClusterTime, id: RecordId) -> Result<Found, Error> {
+    fn record_since(&self, scope: &Scope, since: ClusterTime, id: RecordId) -> Result<ItemWithUnits, Error> {
         let view = &**self.state();
         let Some(row) = rows::record(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) || is_erased_or_hidden(view, row.patient)?
@@ -89,7 +89,7 @@ impl Requests {
         Ok(item(subject, row.patient, row.unit, row.version, (to, step), last))
     }
 
-    fn patient_since(&self, scope: &Scope, since: ClusterTime, id: PatientId) -> Result<Found, Error> {
+    fn patient_since(&self, scope: &Scope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits, Error> {
         let view = &**self.state();
         let Some(row) = rows::patient(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || is_erased_or_hidden(view, id)? {
@@ -137,7 +137,7 @@ fn item(
     seen: u32,
     (to, step): (Option<u32>, Step),
     last: Written,
-) -> Found {
+) -> ItemWithUnits {
     Some((Item { subject, patient, unit, seen, to, step, changed_at: last.at, changed_by: last.by }, vec![unit]))
 }
 

@@ -5,7 +5,7 @@ use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::rows::{self, AppointmentVersionRow, KeyOwner};
 use plantao_domain::{Actor, AppointmentId, PatientId, RestoreId, UnitId};
 use plantao_node_store::crypto::{Kind, Owner};
@@ -49,7 +49,7 @@ impl Requests {
         let row = rows::appointment(view, id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
-        let row = row.ok_or(Error::NotFound(What::Appointment))?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
         self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
         let (mut versions, mut oldest) = (Vec::new(), row.version);
         for version in (1..=row.version).rev().take(VERSIONS_MAX) {
@@ -95,7 +95,7 @@ impl Requests {
 
     fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>, Error> {
         let restore = rows::restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
-        let key = self.key(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let key = self.key(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.open(&key, reason_of(&id, restore.unit), &restore.reason)?.to_vec())
     }
 }

@@ -31,7 +31,7 @@ use super::{Error, Requests};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plantao_domain::access::{self, Scope as Reach};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::{Actor, ClusterTime, PatientId, rows};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,9 +86,11 @@ impl Requests {
         }
         let view = &**self.state();
         let missing = match scope {
-            Scope { appointment: Some(id), .. } if rows::appointment(view, *id)?.is_none() => Some(What::Appointment),
-            Scope { record: Some(id), .. } if rows::record(view, *id)?.is_none() => Some(What::Record),
-            Scope { patient: Some(id), .. } if rows::patient(view, *id)?.is_none() => Some(What::Patient),
+            Scope { appointment: Some(id), .. } if rows::appointment(view, *id)?.is_none() => {
+                Some(ObjectKind::Appointment)
+            }
+            Scope { record: Some(id), .. } if rows::record(view, *id)?.is_none() => Some(ObjectKind::Record),
+            Scope { patient: Some(id), .. } if rows::patient(view, *id)?.is_none() => Some(ObjectKind::Patient),
             _ => None,
         };
         missing.map_or(Ok(()), |what| Err(Error::NotFound(what)))?;

@@ -148,7 +148,7 @@ impl Item {
 }
 
 /// An item, and the units in which the caller needs the right to change it.
-pub(super) type Found = Option<(Item, Vec<UnitId>)>;
+pub(super) type ItemWithUnits = Option<(Item, Vec<UnitId>)>;
 
 /// The objects of one module that the caller may not change.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -55,7 +55,7 @@ pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiv
 pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
     tokio::select! {
         biased;
-        () = ask_when_due(&consensus, &*store, &kept, entries) => {}
+        () = request_checkpoint_when_due(&consensus, &*store, &kept, entries) => {}
         never = replace_damaged(&consensus, &store, &kept) => match never {},
     }
 }
@@ -86,14 +86,14 @@ async fn replace_damaged(consensus: &Consensus, store: &Arc<dyn StateStore>, kep
     }
 }
 
-async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snapshots, entries: u64) {
+async fn request_checkpoint_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snapshots, entries: u64) {
     let mut progress = consensus.watch_progress();
     let distance = || snapshot_distance(entries, store.count(), consensus.node());
-    let mut asked = (0, 0);
+    let mut last_requested = (0, 0);
     loop {
         // A snapshot received from a leader also counts as the last snapshot.
         let made = kept.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
-        let (last, rows) = made.unwrap_or_default().max(asked);
+        let (last, rows) = made.unwrap_or_default().max(last_requested);
         let due = distance();
         let is_due = |progress: &Progress| work(progress.index.saturating_sub(last), rows, store.count()) >= due;
         let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
@@ -109,7 +109,7 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
         if consensus.make_snapshot().await.is_err() {
             return;
         }
-        asked = (index, store.count());
+        last_requested = (index, store.count());
         // openraft keeps a number of entries behind a snapshot. If they are batches, that may be the whole log.
         let since = index.saturating_sub(last);
         if since < entries / 4 {
@@ -120,7 +120,7 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
                 }
             };
             if timeout(SNAPSHOT_TIMEOUT, waiting).await.is_ok()
-                && consensus.shorten_log(index - since / 4).await.is_err()
+                && consensus.purge_log_step(index - since / 4).await.is_err()
             {
                 return;
             }
@@ -141,7 +141,7 @@ mod tests {
     use plantao_node_store::storage::state::testing::{ENGINES, Place, batch};
 
     #[test]
-    fn a_batch_counts_by_its_rows_and_a_single_write_as_one_entry() {
+    fn checkpoint_distance_counts_a_batch_by_its_rows() {
         assert_eq!([work(100, 500, 1_700), work(100, 500, 32_500), work(100, 500, 0)], [100, 2_000, 100]);
     }
 

@@ -19,10 +19,10 @@ use super::types::{Applied, Entry, LeaderId, LogId, TypeConfig, Vote};
 use crate::consensus::handle::ProposeError;
 use crate::consensus::identity::peer_memory::Objection;
 use crate::consensus::identity::peer_progress::{DiskProgress, NodeStart, PeerProgress};
-use crate::consensus::links::reachability::Told;
+use crate::consensus::links::reachability::LinkReport;
 use crate::consensus::read_index::ReadError;
-use crate::transport::Way;
-use plantao_node_store::storage::starts::{Lacks, START_IDS_MAX};
+use crate::transport::RouteKind;
+use plantao_node_store::storage::starts::{LostData, START_IDS_MAX};
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
 /// Limit on the entries in a received message. It is higher than the number that any node sends.
@@ -51,7 +51,7 @@ pub enum ConvertError {
 
 /// Identifies this node and its cluster. Every call between nodes carries it in its header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Affiliation {
+pub struct ClusterIdentity {
     pub cluster: ClusterId,
     /// Each quorum recovery increments this number. Members of an older incarnation are refused.
     pub incarnation: u32,
@@ -82,7 +82,7 @@ pub enum HeaderError {
     NotYou { claimed: u64 },
 }
 
-impl Affiliation {
+impl ClusterIdentity {
     /// The header of a call to node `to`.
     pub fn header(&self, to: u64) -> wire::PeerHeader {
         wire::PeerHeader {
@@ -203,7 +203,7 @@ pub(in crate::consensus) fn wire_append_response(
 }
 
 /// Reads the answer to a request that carried the entries after `previous` up to `last`.
-pub(in crate::consensus) fn appended(
+pub(in crate::consensus) fn append_result(
     response: wire::AppendResponse,
     previous: Option<LogId>,
     last: Option<LogId>,
@@ -253,7 +253,9 @@ pub(in crate::consensus) fn wire_vote_response(response: &VoteResponse<TypeConfi
     }
 }
 
-pub(in crate::consensus) fn voted(response: wire::VoteResponse) -> Result<VoteResponse<TypeConfig>, ConvertError> {
+pub(in crate::consensus) fn vote_response(
+    response: wire::VoteResponse,
+) -> Result<VoteResponse<TypeConfig>, ConvertError> {
     let granted_by = vote(response.vote, "vote")?;
     Ok(VoteResponse::new(granted_by, response.last.map(log_id), response.granted))
 }
@@ -277,7 +279,7 @@ pub(in crate::consensus) fn transfer(
     Ok(TransferLeaderRequest::new(from, request.to_node_id, request.last.map(log_id)))
 }
 
-pub(in crate::consensus) fn wire_transferred(
+pub(in crate::consensus) fn wire_transfer_response(
     response: TransferLeaderResponse<TypeConfig>,
 ) -> wire::TransferLeaderResponse {
     use wire::transfer_leader_response::{LogNotFlushed, Result, VoteChanged};
@@ -295,7 +297,7 @@ pub(in crate::consensus) fn wire_transferred(
     wire::TransferLeaderResponse { result: Some(result) }
 }
 
-pub(in crate::consensus) fn transferred(
+pub(in crate::consensus) fn transfer_response(
     response: wire::TransferLeaderResponse,
 ) -> Result<TransferLeaderResponse<TypeConfig>, ConvertError> {
     use wire::transfer_leader_response::Result;
@@ -312,11 +314,13 @@ pub(in crate::consensus) fn transferred(
     })
 }
 
-pub(in crate::consensus) fn wire_installed(response: &SnapshotResponse<TypeConfig>) -> wire::InstallSnapshotResponse {
+pub(in crate::consensus) fn wire_install_response(
+    response: &SnapshotResponse<TypeConfig>,
+) -> wire::InstallSnapshotResponse {
     wire::InstallSnapshotResponse { vote: Some(wire_vote(&response.vote)) }
 }
 
-pub(in crate::consensus) fn installed(
+pub(in crate::consensus) fn install_response(
     response: wire::InstallSnapshotResponse,
 ) -> Result<SnapshotResponse<TypeConfig>, ConvertError> {
     Ok(SnapshotResponse::new(vote(response.vote, "vote")?))
@@ -330,28 +334,28 @@ pub(in crate::consensus) fn wire_stored_id(id: EntryId) -> wire::EntryId {
     wire::EntryId { term: id.term, leader_id: id.node, index: id.index }
 }
 
-pub(in crate::consensus) fn wire_standing(standing: PeerProgress) -> wire::Standing {
-    let DiskProgress { last, held, vote } = standing.progress;
+pub(in crate::consensus) fn wire_peer_progress(progress: PeerProgress) -> wire::Standing {
+    let DiskProgress { last, held, vote } = progress.progress;
     wire::Standing {
-        starts: standing.starts,
-        start_ids: standing.start_ids,
+        starts: progress.starts,
+        start_ids: progress.start_ids,
         last: last.map(wire_stored_id),
         held: held.map(wire_stored_id),
         vote: vote.map(|vote| wire::VoteState { term: vote.term, node_id: vote.node, committed: vote.committed }),
-        suspended: standing.suspended,
-        disputed: standing.disputed,
-        led: standing.led,
-        peer_address: standing.peer_address,
+        suspended: progress.suspended,
+        disputed: progress.disputed,
+        led: progress.led,
+        peer_address: progress.peer_address,
     }
 }
 
 /// Decodes a peer's progress report, and truncates its start ids and address to the lengths that a correct node sends.
-pub(in crate::consensus) fn standing(mut told: wire::Standing) -> PeerProgress {
-    told.start_ids.truncate(START_IDS_MAX);
-    let vote = told.vote.map(|vote| Ballot { term: vote.term, node: vote.node_id, committed: vote.committed });
-    let progress = DiskProgress { last: told.last.map(stored_id), held: told.held.map(stored_id), vote };
-    let peer_address = told.peer_address.chars().take(ADDRESS_CHARS_MAX).collect();
-    let wire::Standing { starts, start_ids, suspended, disputed, led, .. } = told;
+pub(in crate::consensus) fn decode_peer_progress(mut report: wire::Standing) -> PeerProgress {
+    report.start_ids.truncate(START_IDS_MAX);
+    let vote = report.vote.map(|vote| Ballot { term: vote.term, node: vote.node_id, committed: vote.committed });
+    let progress = DiskProgress { last: report.last.map(stored_id), held: report.held.map(stored_id), vote };
+    let peer_address = report.peer_address.chars().take(ADDRESS_CHARS_MAX).collect();
+    let wire::Standing { starts, start_ids, suspended, disputed, led, .. } = report;
     PeerProgress { starts, start_ids, progress, suspended, disputed, led, peer_address }
 }
 
@@ -359,8 +363,8 @@ pub(in crate::consensus) fn wire_start(NodeStart { node, starts, start_id }: Nod
     wire::NodeStart { node_id: node, starts, start_id }
 }
 
-pub(in crate::consensus) fn start(told: &wire::NodeStart) -> NodeStart {
-    NodeStart { node: told.node_id, starts: told.starts, start_id: told.start_id }
+pub(in crate::consensus) fn start(report: &wire::NodeStart) -> NodeStart {
+    NodeStart { node: report.node_id, starts: report.starts, start_id: report.start_id }
 }
 
 /// Addresses that peers report are truncated to this many characters.
@@ -369,22 +373,22 @@ const ADDRESS_CHARS_MAX: usize = 256;
 pub(in crate::consensus) fn wire_objection(start_id: u32, objection: Objection) -> wire::Objection {
     use wire::objection::Reason;
     let (reason, had, has, other_address) = match objection {
-        Objection::OldCopy(Lacks::Start) => (Reason::Start, 0, 0, String::new()),
-        Objection::OldCopy(Lacks::Entries { had, has }) => (Reason::Entries, had, has, String::new()),
-        Objection::OldCopy(Lacks::Vote) => (Reason::Vote, 0, 0, String::new()),
+        Objection::OldCopy(LostData::Start) => (Reason::Start, 0, 0, String::new()),
+        Objection::OldCopy(LostData::Entries { had, has }) => (Reason::Entries, had, has, String::new()),
+        Objection::OldCopy(LostData::Vote) => (Reason::Vote, 0, 0, String::new()),
         Objection::Twice { address } => (Reason::Twice, 0, 0, address),
     };
     wire::Objection { start_id, reason: reason.into(), had, has, other_address }
 }
 
 /// Decodes an objection, and ignores a reason that only a newer version knows. The objector still refuses this node's messages.
-pub(in crate::consensus) fn objection(told: wire::Objection) -> Option<Objection> {
+pub(in crate::consensus) fn objection(report: wire::Objection) -> Option<Objection> {
     use wire::objection::Reason;
-    Some(match told.reason() {
-        Reason::Start => Objection::OldCopy(Lacks::Start),
-        Reason::Entries => Objection::OldCopy(Lacks::Entries { had: told.had, has: told.has }),
-        Reason::Vote => Objection::OldCopy(Lacks::Vote),
-        Reason::Twice => Objection::Twice { address: told.other_address.chars().take(ADDRESS_CHARS_MAX).collect() },
+    Some(match report.reason() {
+        Reason::Start => Objection::OldCopy(LostData::Start),
+        Reason::Entries => Objection::OldCopy(LostData::Entries { had: report.had, has: report.has }),
+        Reason::Vote => Objection::OldCopy(LostData::Vote),
+        Reason::Twice => Objection::Twice { address: report.other_address.chars().take(ADDRESS_CHARS_MAX).collect() },
         Reason::Unspecified => return None,
     })
 }
@@ -392,7 +396,7 @@ pub(in crate::consensus) fn objection(told: wire::Objection) -> Option<Objection
 /// A busy node asks the caller to wait this long before it retries.
 const RETRY_AFTER_MS: u64 = 50;
 
-pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::ProposeResponse {
+pub(crate) fn wire_propose_result(result: Result<Applied, ProposeError>) -> wire::ProposeResponse {
     use wire::propose_response as answer;
     let result = match result {
         Ok(Applied { outcome, index, committed }) => {
@@ -411,7 +415,7 @@ pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::Prop
 }
 
 /// Decodes the response to a proposal. An empty response means that the outcome is unknown.
-pub(in crate::consensus) fn proposed(response: wire::ProposeResponse) -> Result<Applied, ProposeError> {
+pub(in crate::consensus) fn propose_result(response: wire::ProposeResponse) -> Result<Applied, ProposeError> {
     use wire::propose_response::Result;
     match response.result {
         Some(Result::Applied(applied)) => {
@@ -423,7 +427,7 @@ pub(in crate::consensus) fn proposed(response: wire::ProposeResponse) -> Result<
     }
 }
 
-pub(crate) fn wire_read(result: Result<u64, ReadError>) -> wire::ReadIndexResponse {
+pub(crate) fn wire_read_index_result(result: Result<u64, ReadError>) -> wire::ReadIndexResponse {
     use wire::read_index_response::Result;
     let result = match result {
         Ok(index) => Result::Index(index),
@@ -436,7 +440,7 @@ pub(crate) fn wire_read(result: Result<u64, ReadError>) -> wire::ReadIndexRespon
     wire::ReadIndexResponse { result: Some(result) }
 }
 
-pub(in crate::consensus) fn read(response: wire::ReadIndexResponse) -> Result<u64, ReadError> {
+pub(in crate::consensus) fn read_index_result(response: wire::ReadIndexResponse) -> Result<u64, ReadError> {
     use wire::read_index_response::Result;
     match response.result {
         Some(Result::Index(index)) => Ok(index),
@@ -449,12 +453,13 @@ fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
+pub(crate) fn wire_links(reports: Vec<LinkReport>) -> Vec<wire::LinkReport> {
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |Told { node, age, address, peers, detours, elsewhere, has_undelivered, offers }: Told| {
+    let report = |LinkReport { node, age, address, peers, detours, elsewhere, has_undelivered, offers }: LinkReport| {
         let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
             let way = detours.get(&node_id).copied().unwrap_or_default();
-            let (reverse, relay_node_id) = (way == Way::Reverse, way.relay().unwrap_or(0));
+            let reverse = way == RouteKind::Reverse;
+            let relay_node_id = way.relay().unwrap_or(0);
             wire::link_report::Peer { node_id, reachable, lasting_ms: millis(lasting), reverse, relay_node_id }
         };
         wire::LinkReport {
@@ -467,16 +472,16 @@ pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
             offers,
         }
     };
-    told.into_iter().map(report).collect()
+    reports.into_iter().map(report).collect()
 }
 
-pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<Told> {
+pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<LinkReport> {
     let peer = |peer: wire::link_report::Peer| (peer.node_id, peer.reachable, Duration::from_millis(peer.lasting_ms));
     let detour = |peer: &wire::link_report::Peer| {
-        let way = number(peer.relay_node_id).map(Way::Relayed).or(peer.reverse.then_some(Way::Reverse));
+        let way = number(peer.relay_node_id).map(RouteKind::Relayed).or(peer.reverse.then_some(RouteKind::Reverse));
         Some((peer.node_id, way?))
     };
-    let report = |report: wire::LinkReport| Told {
+    let report = |report: wire::LinkReport| LinkReport {
         node: report.node_id,
         age: Duration::from_millis(report.age_ms),
         address: Some(report.address).filter(|address| !address.is_empty()),
@@ -499,7 +504,8 @@ pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     use prost::Message;
     let appended = || {
         let request = wire::AppendRequest::decode(bytes).ok()?;
-        let (header, times) = (request.header.clone(), (request.now_ms, request.network_ms));
+        let header = request.header.clone();
+        let times = (request.now_ms, request.network_ms);
         let read = append(request).ok()?;
         let entries = read.entries.iter().map(wire_entry).collect::<Result<_, _>>().ok()?;
         Some(wire_append(&read, header.unwrap_or_default(), entries, times).encode_to_vec())
@@ -524,8 +530,8 @@ mod tests {
         LogId { leader_id: LeaderId { term, node_id }, index }
     }
 
-    fn us() -> Affiliation {
-        Affiliation { cluster: ClusterId::from_bytes([7; 16]), incarnation: 3, node: 1 }
+    fn us() -> ClusterIdentity {
+        ClusterIdentity { cluster: ClusterId::from_bytes([7; 16]), incarnation: 3, node: 1 }
     }
 
     fn sample() -> AppendEntriesRequest<TypeConfig> {
@@ -559,7 +565,7 @@ mod tests {
         let (previous, last) = (id(1, 2, 3), Some(id(1, 2, 5)));
         let conflict = AppendError::Conflict { log_id: previous, hint: None };
         for result in [Ok(last), Err(conflict), Err(AppendError::HigherVote(Vote::new(9, 3)))] {
-            assert_eq!(appended(wire_append_response(&result, (0, 0)), Some(previous), last).unwrap(), result);
+            assert_eq!(append_result(wire_append_response(&result, (0, 0)), Some(previous), last).unwrap(), result);
         }
         for leadership_transfer_from in [None, Some(Vote::new_committed(8, 2))] {
             let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };
@@ -568,10 +574,10 @@ mod tests {
         // A refused vote must stay refused: an unset field must never decode as a grant.
         for granted in [true, false] {
             let response = VoteResponse::new(Vote::new(9, 3), None, granted);
-            assert_eq!(voted(wire_vote_response(&response)).unwrap(), response);
+            assert_eq!(vote_response(wire_vote_response(&response)).unwrap(), response);
         }
         assert!(
-            !voted(wire::VoteResponse { vote: Some(wire_vote(&Vote::new(1, 1))), ..Default::default() })
+            !vote_response(wire::VoteResponse { vote: Some(wire_vote(&Vote::new(1, 1))), ..Default::default() })
                 .unwrap()
                 .vote_granted
         );
@@ -582,7 +588,7 @@ mod tests {
             Err(TransferLeaderError::VoteChanged { expected: Vote::new(1, 1), actual: Vote::new(2, 2) }),
             Err(TransferLeaderError::LogNotFlushed { expected: Some(id(1, 2, 3)), actual: None }),
         ] {
-            assert_eq!(transferred(wire_transferred(response.clone())).unwrap(), response);
+            assert_eq!(transfer_response(wire_transfer_response(response.clone())).unwrap(), response);
         }
     }
 
@@ -608,7 +614,7 @@ mod tests {
 
     #[test]
     fn header_must_match_cluster_incarnation_receiver_and_certificate() {
-        let caller = Affiliation { node: 2, ..us() };
+        let caller = ClusterIdentity { node: 2, ..us() };
         let header = caller.header(1);
         assert_eq!(us().check(Some(&header), Some(2)), Ok(2));
         assert_eq!(us().check(None, Some(2)), Err(HeaderError::Missing));
@@ -616,7 +622,7 @@ mod tests {
         assert_eq!(us().check(Some(&header), None), Err(HeaderError::NotYou { claimed: 2 }));
         let wrong = caller.header(3);
         assert_eq!(us().check(Some(&wrong), Some(2)), Err(HeaderError::NotMe { wanted: 3, node: 1 }));
-        let old = Affiliation { incarnation: 2, ..caller }.header(1);
+        let old = ClusterIdentity { incarnation: 2, ..caller }.header(1);
         assert_eq!(us().check(Some(&old), Some(2)), Err(HeaderError::Incarnation { theirs: 2, ours: 3 }));
         for cluster_id in [Bytes::new(), Bytes::from_static(&[7; 15]), Bytes::from_static(&[8; 16])] {
             let other = wire::PeerHeader { cluster_id, ..header.clone() };

@@ -22,7 +22,7 @@ impl LearnerHeartbeats {
     }
 
     /// Whether to send this heartbeat to `target`. `interval` is the time between regular heartbeats.
-    pub(in crate::consensus) fn take_turn(&self, target: u64, interval: Duration, now: Instant) -> bool {
+    pub(in crate::consensus) fn should_send(&self, target: u64, interval: Duration, now: Instant) -> bool {
         match self.due().get_mut(&target) {
             Some(due) if now < *due => false,
             Some(due) => {
@@ -48,7 +48,7 @@ mod tests {
         let (heartbeats, start, interval) = (LearnerHeartbeats::default(), Instant::now(), Duration::from_millis(250));
         let sent = |target, second: u64, every_ms| {
             let times = (0..1_000).step_by(every_ms).map(|ms| start + Duration::from_millis(second * 1_000 + ms));
-            times.filter(|now| heartbeats.take_turn(target, interval, *now)).count()
+            times.filter(|now| heartbeats.should_send(target, interval, *now)).count()
         };
         heartbeats.follow([6, 7].into_iter(), start);
         assert_eq!([sent(2, 0, 10), sent(6, 0, 10), sent(7, 0, 250)], [100, 7, 4]);

@@ -13,7 +13,7 @@ use super::convert::{self, ConvertError};
 use super::log_store::entry_id;
 use super::state_machine::{ApplyError, snapshot_meta};
 use super::types::{LogId, Snapshot, TypeConfig, Vote};
-use crate::consensus::assurance::Assurance;
+use crate::consensus::assurance::QuorumTracker;
 use crate::consensus::handle::Consensus;
 use crate::consensus::identity::peer_memory::Objection;
 use crate::consensus::identity::recognition::Suspended;
@@ -66,12 +66,12 @@ pub enum InboundError {
     Stopped,
 }
 
-fn own(from: u64, vote: &Vote) -> Result<(), InboundError> {
+fn check_sender(from: u64, vote: &Vote) -> Result<(), InboundError> {
     let claimed = vote.leader_id.node_id;
     if claimed == from { Ok(()) } else { Err(InboundError::Impostor { from, claimed }) }
 }
 
-fn stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
+fn or_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
     result.map_err(|_| InboundError::Stopped)
 }
 
@@ -85,43 +85,44 @@ impl Consensus {
         self.0.raft.metrics().borrow_watched().vote.leader_id.node_id
     }
 
-    async fn admit(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
-        let recognition = &self.0.recognition;
-        recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })?;
-        recognition.save_start(from).await;
+    async fn admit(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+        let rollback_detector = &self.0.rollback_detector;
+        rollback_detector.admit_call(from, progress).map_err(|objection| InboundError::Objected { from, objection })?;
+        rollback_detector.save_start(from).await;
         Ok(())
     }
 
     /// Refuses a candidate whose committed entries conflict with this node's. Electing it would discard entries committed here.
-    async fn admit_candidate(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
-        self.0.recognition.takes_part()?;
-        let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
-        if self.0.recognition.contradicts(self.0.recognition.committed(), held.into_iter()).await {
+    async fn admit_candidate(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+        self.0.rollback_detector.check_not_suspended()?;
+        let held = progress.as_ref().and_then(|progress| progress.held).map(convert::stored_id);
+        if self.0.rollback_detector.contradicts(self.0.rollback_detector.committed(), held.into_iter()).await {
             return Err(InboundError::Contradicts { from });
         }
-        self.admit(from, standing).await
+        self.admit(from, progress).await
     }
 
-    /// Suspends this node if a current leader's entries, `places`, conflict with those committed here. A majority elected that
+    /// Suspends this node if a current leader's entries, `entry_ids`, conflict with those committed here. A majority elected that
     /// leader, so the majority has lost this node's entries.
     async fn check_leader(
         &self,
         from: u64,
         vote: &Vote,
-        places: impl Iterator<Item = EntryId>,
+        entry_ids: impl Iterator<Item = EntryId>,
     ) -> Result<(), InboundError> {
-        let (ours, committed) = {
+        let (own_vote, committed) = {
             let metrics = self.0.raft.metrics();
             let metrics = metrics.borrow_watched();
             (metrics.vote, metrics.local_committed.as_ref().map(entry_id))
         };
         // While rows are verified, openraft does not know yet what this node had committed.
-        let committed = std::cmp::max_by_key(committed, self.0.recognition.committed(), |id| id.map(|id| id.index));
+        let committed =
+            std::cmp::max_by_key(committed, self.0.rollback_detector.committed(), |id| id.map(|id| id.index));
         // A deposed leader's entries may have been overwritten legitimately. openraft refuses that leader itself.
-        if *vote < ours || !self.0.recognition.contradicts(committed, places).await {
+        if *vote < own_vote || !self.0.rollback_detector.contradicts(committed, entry_ids).await {
             return Ok(());
         }
-        self.0.recognition.outvoted().await;
+        self.0.rollback_detector.suspend_as_outvoted().await;
         Err(InboundError::Contradicts { from })
     }
 
@@ -145,11 +146,13 @@ impl Consensus {
         from: u64,
         request: wire::AppendRequest,
     ) -> Result<wire::AppendResponse, InboundError> {
-        self.0.recognition.takes_part()?;
+        self.0.rollback_detector.check_not_suspended()?;
         self.0.clocks.note_message(from, request.now_ms);
-        let (steady, told_ms, heard) = (self.0.clocks.steady(), request.network_ms, tokio::time::Instant::now());
-        let standing = caller_progress(request.header.as_ref());
-        let vouched = Assurance::vouched_index(&request);
+        let steady = self.0.clocks.steady();
+        let leader_ms = request.network_ms;
+        let received_at = tokio::time::Instant::now();
+        let progress = caller_progress(request.header.as_ref());
+        let confirmed_commit = QuorumTracker::confirmed_commit_index(&request);
         let mut request = convert::append(request)?;
         if planted(Bug::CommitOnArrival) {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
@@ -160,29 +163,29 @@ impl Consensus {
             request.leader_commit = None;
         }
         let withheld = self.withhold_commit(&mut request);
-        own(from, &request.vote)?;
+        check_sender(from, &request.vote)?;
         let leader = request.vote.leader_id;
         let previous = request.prev_log_id.as_ref().into_iter();
-        let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
-        self.check_leader(from, &request.vote, places).await?;
-        self.admit(from, standing).await?;
+        let entry_ids = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
+        self.check_leader(from, &request.vote, entry_ids).await?;
+        self.admit(from, progress).await?;
         // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
         if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
-            self.0.silences.note(leader, tokio::time::Instant::now());
+            self.0.heartbeat_delays.note(leader, tokio::time::Instant::now());
             return Err(InboundError::DiskFull);
         }
-        let response = stopped(self.0.raft.append_entries(request).await)?;
+        let response = or_stopped(self.0.raft.append_entries(request).await)?;
         if let (Ok(_), Some(committed)) = (&response, withheld) {
-            self.0.recognition.note_committed(entry_id(&committed));
+            self.0.rollback_detector.note_committed(entry_id(&committed));
         }
         if !matches!(response, Err(AppendError::HigherVote(_))) {
-            self.0.silences.note(leader, tokio::time::Instant::now());
-            steady.follow(heard, told_ms);
-            vouched.inspect(|committed| self.0.assurance.note_heartbeat(*committed));
+            self.0.heartbeat_delays.note(leader, tokio::time::Instant::now());
+            steady.follow(received_at, leader_ms);
+            confirmed_commit.inspect(|committed| self.0.quorum_tracker.note_heartbeat(*committed));
         }
         let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
         let answer = convert::wire_append_response(&response, times);
-        Ok(wire::AppendResponse { standing: self.0.recognition.standing(), ..answer })
+        Ok(wire::AppendResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
     }
 
     /// Handles a vote request from node `from`.
@@ -190,15 +193,15 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
-        let standing = caller_progress(request.header.as_ref());
+        let progress = caller_progress(request.header.as_ref());
         let mut request = convert::vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
-        own(from, &request.vote)?;
-        self.admit_candidate(from, standing).await?;
-        let answer = convert::wire_vote_response(&stopped(self.0.raft.vote(request).await)?);
-        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..answer })
+        check_sender(from, &request.vote)?;
+        self.admit_candidate(from, progress).await?;
+        let answer = convert::wire_vote_response(&or_stopped(self.0.raft.vote(request).await)?);
+        Ok(wire::VoteResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
     }
 
     /// Handles a pre-vote request from node `from`.
@@ -206,18 +209,21 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
-        let standing = caller_progress(request.header.as_ref());
+        let progress = caller_progress(request.header.as_ref());
         let mut request = convert::vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
-        own(from, &request.vote)?;
-        self.admit_candidate(from, standing).await?;
-        let offered = request.last_log_id;
-        let mut answer = stopped(self.0.raft.pre_vote(request).await)?;
-        answer.vote_granted &= !self.outranks_off_site_candidate(from, offered);
-        self.note_pre_vote(offered, &answer);
-        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_vote_response(&answer) })
+        check_sender(from, &request.vote)?;
+        self.admit_candidate(from, progress).await?;
+        let candidate_last = request.last_log_id;
+        let mut answer = or_stopped(self.0.raft.pre_vote(request).await)?;
+        answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
+        self.note_pre_vote(candidate_last, &answer);
+        Ok(wire::VoteResponse {
+            standing: self.0.rollback_detector.progress_report(),
+            ..convert::wire_vote_response(&answer)
+        })
     }
 
     /// Handles a leadership transfer request from the leader `from`.
@@ -229,11 +235,12 @@ impl Consensus {
         from: u64,
         request: wire::TransferLeaderRequest,
     ) -> Result<wire::TransferLeaderResponse, InboundError> {
-        let standing = caller_progress(request.header.as_ref());
+        let progress = caller_progress(request.header.as_ref());
         let request = convert::transfer(request)?;
-        own(from, request.from_leader())?;
-        self.admit_candidate(from, standing).await?;
-        let (term, to) = (request.from_leader().leader_id.term, *request.to_node_id());
+        check_sender(from, request.from_leader())?;
+        self.admit_candidate(from, progress).await?;
+        let term = request.from_leader().leader_id.term;
+        let to = *request.to_node_id();
         if to == self.node() && !self.is_verified() {
             // This node refuses, but the leader has already given up its leadership.
             self.note_handover(term);
@@ -245,7 +252,7 @@ impl Consensus {
         if !matches!(response, Ok(Ok(()))) {
             self.forget_transfer();
         }
-        Ok(convert::wire_transferred(response.map_err(|_| InboundError::Stopped)?))
+        Ok(convert::wire_transfer_response(response.map_err(|_| InboundError::Stopped)?))
     }
 
     /// Checks a snapshot's sender and last entry, before this node accepts any part of the snapshot.
@@ -253,9 +260,9 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn check_snapshot(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
-        self.0.recognition.takes_part()?;
+        self.0.rollback_detector.check_not_suspended()?;
         let vote = convert::vote(header.vote, "vote")?;
-        own(from, &vote)?;
+        check_sender(from, &vote)?;
         self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
         self.admit(from, caller_progress(header.header.as_ref())).await?;
         if !self.is_verified() {
@@ -275,9 +282,9 @@ impl Consensus {
         snapshot: Arc<VerifiedSnapshot>,
     ) -> Result<wire::InstallSnapshotResponse, InboundError> {
         let vote = convert::vote(vote, "vote")?;
-        own(from, &vote)?;
+        check_sender(from, &vote)?;
         let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
         let installed = self.0.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
-        Ok(convert::wire_installed(&installed.map_err(|_| InboundError::Stopped)?))
+        Ok(convert::wire_install_response(&installed.map_err(|_| InboundError::Stopped)?))
     }
 }

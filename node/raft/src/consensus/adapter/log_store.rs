@@ -16,7 +16,7 @@ use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use plantao_domain::planted::{Bug, planted};
 
-use super::pace::Pace;
+use super::pace::ReplicationPacer;
 use super::types::{Entry, EntryPayload, LeaderId, LogId, Membership, Proposal, TypeConfig, Vote};
 use plantao_node_store::storage::log::Log;
 use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, WalError};
@@ -33,26 +33,26 @@ const KIND_MEMBERSHIP: u8 = 2;
 #[derive(Clone, Debug)]
 pub struct LogStore {
     log: Log,
-    pace: Pace,
+    pace: ReplicationPacer,
     /// Whether `read_committed` returns the saved commit index to openraft.
-    shows_committed: bool,
+    is_commit_index_visible: bool,
 }
 
 impl LogStore {
     pub fn new(log: impl Into<Log>) -> Self {
-        Self { log: log.into(), pace: Pace::default(), shows_committed: true }
+        Self { log: log.into(), pace: ReplicationPacer::default(), is_commit_index_visible: true }
     }
 
     /// Sets whether openraft sees the saved commit index. openraft applies the log up to that index before it votes or responds,
     /// which blocks while rows are being verified. Such a node hides the index, and learns it from the next leader.
     #[must_use]
-    pub fn showing_committed(self, is_shown: bool) -> Self {
-        Self { shows_committed: is_shown, ..self }
+    pub fn with_commit_index_visible(self, is_shown: bool) -> Self {
+        Self { is_commit_index_visible: is_shown, ..self }
     }
 
     /// Reports every append to `pace`.
     #[must_use]
-    pub fn with_pace(self, pace: Pace) -> Self {
+    pub fn with_pace(self, pace: ReplicationPacer) -> Self {
         Self { pace, ..self }
     }
 }
@@ -252,7 +252,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
-        Ok(self.log.state().committed.filter(|_| self.shows_committed).map(log_id))
+        Ok(self.log.state().committed.filter(|_| self.is_commit_index_visible).map(log_id))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>

@@ -32,26 +32,26 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Response, Status, Streaming};
 
-use super::convert::{self, Affiliation, ConvertError};
+use super::convert::{self, ClusterIdentity, ConvertError};
 use super::log_store::{READ_BYTES_MAX, ballot, entry_id};
-use super::pace::Pace;
+use super::pace::ReplicationPacer;
 use super::types::{LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::consensus::identity::recognition::{RequestBaseline, RollbackDetector};
-use crate::consensus::links::abridge::Memory;
-use crate::consensus::links::open_call::{Method, OpenCalls};
+use crate::consensus::links::abridge::AbridgeState;
+use crate::consensus::links::open_call::{CallPool, StreamingMethod};
 use crate::consensus::time::clocks::PeerClocks;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::work::blocking_future;
 use plantao_node_store::storage::snapshot::VerifiedSnapshot;
 
 /// Timeout of an append with entries. It is far above the time of any flush.
-const ENTRIES_DEADLINE: Duration = Duration::from_secs(10);
+const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// An append carries as many bytes as the link was measured to move in this time.
-const ENTRIES_SHARE: Duration = Duration::from_millis(200);
+const APPEND_DURATION_TARGET: Duration = Duration::from_millis(200);
 /// Smaller appends are not measured, because their duration shows latency and not throughput.
 const MEASURED_BYTES_MIN: usize = 32 * 1024;
 /// Byte limit of an append until the link's throughput is known.
-const FIRST_BYTES: usize = 256 * 1024;
+const INITIAL_APPEND_BYTES_MAX: usize = 256 * 1024;
 /// How long the receiver may take to accept the next part of a snapshot, or to install the snapshot.
 const SNAPSHOT_STALL: Duration = Duration::from_secs(60);
 /// Number of snapshot parts that are read ahead of the link.
@@ -64,24 +64,24 @@ const QUEUED_WITHIN: Duration = Duration::from_millis(30);
 /// Creates openraft's client for each peer and lane.
 #[derive(Clone)]
 pub struct Network {
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     clocks: PeerClocks,
-    pace: Pace,
-    recognition: RollbackDetector,
+    pace: ReplicationPacer,
+    rollback_detector: RollbackDetector,
 }
 
 impl Network {
-    /// `clocks` records the peers' clocks, `pace` paces the appends, and `recognition` rejects responses from rolled-back nodes
+    /// `clocks` records the peers' clocks, `pace` paces the appends, and `rollback_detector` rejects responses from rolled-back nodes
     /// and clones.
     pub fn new(
-        us: Affiliation,
+        us: ClusterIdentity,
         channels: PeerChannels,
         clocks: PeerClocks,
-        pace: Pace,
-        recognition: RollbackDetector,
+        pace: ReplicationPacer,
+        rollback_detector: RollbackDetector,
     ) -> Self {
-        Self { us, channels, clocks, pace, recognition }
+        Self { us, channels, clocks, pace, rollback_detector }
     }
 
     fn peer(&self, target: u64, member: &Member, lane: Lane) -> Peer {
@@ -90,7 +90,7 @@ impl Network {
             target,
             address: member.peer_address.clone(),
             lane,
-            bytes_max: FIRST_BYTES,
+            bytes_max: INITIAL_APPEND_BYTES_MAX,
             answered_at: None,
         }
     }
@@ -130,10 +130,10 @@ fn client(channel: Channel) -> RaftClient {
     RaftServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-impl Method for RaftClient {
+impl StreamingMethod for RaftClient {
     type Request = wire::AppendRequest;
     type Answer = wire::AppendResponse;
-    type Memory = (Memory<wire::AppendRequest>, Memory<wire::AppendResponse>);
+    type Memory = (AbridgeState<wire::AppendRequest>, AbridgeState<wire::AppendResponse>);
 
     fn abridge((sent, _): &mut Self::Memory, request: Self::Request) -> Self::Request {
         sent.abridge(request, true)
@@ -143,7 +143,7 @@ impl Method for RaftClient {
         received.restore(answer)
     }
 
-    async fn in_turn(
+    async fn open_stream(
         mut self,
         requests: ReceiverStream<wire::AppendRequest>,
     ) -> Result<Response<Streaming<wire::AppendResponse>>, Status> {
@@ -160,7 +160,7 @@ fn malformed(error: &ConvertError) -> RPCError<TypeConfig> {
     RPCError::Network(NetworkError::new(error))
 }
 
-async fn within<T>(
+async fn with_timeout<T>(
     deadline: Duration,
     call: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, RPCError<TypeConfig>> {
@@ -171,17 +171,17 @@ async fn within<T>(
     }
 }
 
-async fn answer<T>(
+async fn response_with_timeout<T>(
     deadline: Duration,
     call: impl Future<Output = Result<Response<T>, Status>>,
 ) -> Result<T, RPCError<TypeConfig>> {
-    within(deadline, async { call.await.map(Response::into_inner) }).await
+    with_timeout(deadline, async { call.await.map(Response::into_inner) }).await
 }
 
 impl Peer {
     /// Returns a client on `lane`. Votes and transfers are small and urgent, so they choose their lane regardless of `self.lane`.
     fn client(&self, lane: Lane) -> Result<RaftClient, RPCError<TypeConfig>> {
-        self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
+        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable(&suspended))?;
         let channel = self.network.channels.channel(self.target, &self.address, lane);
         Ok(client(channel.map_err(|error| unreachable(&error))?))
     }
@@ -195,43 +195,47 @@ impl Peer {
     }
 
     /// Extends the timeout `ttl` by two round trips to the peer.
-    fn time_for(&self, ttl: Duration) -> Duration {
+    fn timeout_with_round_trips(&self, ttl: Duration) -> Duration {
         ttl + self.network.pace.round_trips.to(self.target) * 2
     }
 
     fn header(&self) -> wire::PeerHeader {
-        wire::PeerHeader { standing: self.network.recognition.standing(), ..self.network.us.header(self.target) }
+        wire::PeerHeader {
+            standing: self.network.rollback_detector.progress_report(),
+            ..self.network.us.header(self.target)
+        }
     }
 
     /// Captures what this node knows of the peer, before it sends a request under `vote`.
-    fn before_asking(&self, vote: &Vote) -> RequestBaseline {
-        self.network.recognition.before_asking(self.target, Some(ballot(vote)))
+    fn baseline(&self, vote: &Vote) -> RequestBaseline {
+        self.network.rollback_detector.request_baseline(self.target, Some(ballot(vote)))
     }
 
     /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise saves the peer's start.
     async fn admit(
         &self,
-        asked: &RequestBaseline,
-        standing: Option<wire::Standing>,
+        baseline: &RequestBaseline,
+        progress: Option<wire::Standing>,
     ) -> Result<(), RPCError<TypeConfig>> {
-        self.network.recognition.admit_answer(asked, standing).map_err(|objection| unreachable(&objection))?;
-        self.network.recognition.save_start(self.target).await;
+        self.network.rollback_detector.admit_answer(baseline, progress).map_err(|objection| unreachable(&objection))?;
+        self.network.rollback_detector.save_start(self.target).await;
         Ok(())
     }
 
     /// Records the follower's last acknowledged entry. A response that denies an acknowledged entry never reaches openraft.
     fn check_answer(
         &self,
-        asked: &RequestBaseline,
+        baseline: &RequestBaseline,
         vote: &Vote,
         answer: &AppendResult<TypeConfig>,
     ) -> Result<(), RPCError<TypeConfig>> {
-        let (recognition, vote) = (&self.network.recognition, ballot(vote));
+        let rollback_detector = &self.network.rollback_detector;
+        let vote = ballot(vote);
         match answer {
-            Ok(matched) => recognition.note_acknowledged(self.target, vote, matched.as_ref().map(entry_id)),
+            Ok(matched) => rollback_detector.note_acknowledged(self.target, vote, matched.as_ref().map(entry_id)),
             Err(AppendError::Conflict { log_id, .. }) => {
-                recognition
-                    .check_denial(asked, vote, Some(entry_id(log_id)))
+                rollback_detector
+                    .check_denial(baseline, vote, Some(entry_id(log_id)))
                     .map_err(|reverted| unreachable(&reverted))?;
             }
             Err(AppendError::HigherVote(_)) => {}
@@ -240,7 +244,7 @@ impl Peer {
     }
 
     /// Returns the first entries that fit into the byte limit, and their size in bytes.
-    fn cut(
+    fn fitting_entries(
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
     ) -> Result<(Vec<wire::Entry>, usize), RPCError<TypeConfig>> {
@@ -258,14 +262,14 @@ impl Peer {
     }
 
     /// Adjusts the byte limit after an append of `bytes`. `took` is `None` if the append failed.
-    fn measure(&mut self, bytes: usize, took: Option<Duration>) {
+    fn adjust_byte_limit(&mut self, bytes: usize, took: Option<Duration>) {
         let Some(took) = took else {
             self.bytes_max = (self.bytes_max / 2).max(1);
             return;
         };
         if bytes >= MEASURED_BYTES_MIN.min(self.bytes_max) {
             let micros = took.as_micros().max(1);
-            let share = bytes as u128 * ENTRIES_SHARE.as_micros() / micros;
+            let share = bytes as u128 * APPEND_DURATION_TARGET.as_micros() / micros;
             let share = usize::try_from(share).unwrap_or(READ_BYTES_MAX);
             // Move only halfway to the measured value, so that one unusually fast or slow append does not decide the limit.
             self.bytes_max = self.bytes_max.midpoint(share).clamp(1, READ_BYTES_MAX);
@@ -282,17 +286,17 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         option: RPCOption,
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.lane {
-            Lane::Heartbeat => self.time_for(option.soft_ttl()),
-            _ => ENTRIES_DEADLINE,
+            Lane::Heartbeat => self.timeout_with_round_trips(option.soft_ttl()),
+            _ => APPEND_TIMEOUT,
         };
-        self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
-        if self.network.pace.is_silent_in(request.vote.leader_id.term) {
+        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable(&suspended))?;
+        if self.network.pace.are_appends_paused(request.vote.leader_id.term) {
             return Err(unreachable(&std::io::Error::other("this leader is stepping down")));
         }
         if self.is_stale_heartbeat() {
             return Err(unreachable(&std::io::Error::other("a fresh heartbeat follows")));
         }
-        let (entries, bytes) = self.cut(&request)?;
+        let (entries, bytes) = self.fitting_entries(&request)?;
         let count = entries.len();
         let steady = self.network.clocks.steady().clone();
         let times = (self.network.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
@@ -301,23 +305,25 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             wire::AppendRequest { has_majority, ..convert::wire_append(&request, self.header(), entries, times) };
         // Look the channel up for every request, because a new certificate or address replaces the channel.
         let channel =
-            self.network.channels.channel_keeping::<OpenCalls<RaftClient>>(self.target, &self.address, self.lane);
+            self.network.channels.channel_with_state::<CallPool<RaftClient>>(self.target, &self.address, self.lane);
         let (channel, calls) = channel.map_err(|error| unreachable(&error))?;
-        let (sent, asked) = (Instant::now(), self.before_asking(&request.vote));
-        let response = within(deadline, calls.ask(client(channel), message)).await;
+        let sent = Instant::now();
+        let baseline = self.baseline(&request.vote);
+        let response = with_timeout(deadline, calls.ask(client(channel), message)).await;
         if count > 0 {
-            self.measure(bytes, response.is_ok().then(|| sent.elapsed()));
+            self.adjust_byte_limit(bytes, response.is_ok().then(|| sent.elapsed()));
         }
         let mut response = response?;
         if count == 0 {
             // Only heartbeats measure the peer's clock. With entries, the peer's flush would count as latency.
             self.network.clocks.note_answer(self.target, response.now_ms, sent);
         }
-        self.admit(&asked, response.standing.take()).await?;
-        steady.recall(tokio::time::Instant::now(), response.network_ms);
+        self.admit(&baseline, response.standing.take()).await?;
+        steady.adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
         let last = request.entries[..count].last().map(|last| last.log_id).or(request.prev_log_id);
-        let answered = convert::appended(response, request.prev_log_id, last).map_err(|error| malformed(&error))?;
-        self.check_answer(&asked, &request.vote, &answered)?;
+        let answered =
+            convert::append_result(response, request.prev_log_id, last).map_err(|error| malformed(&error))?;
+        self.check_answer(&baseline, &request.vote, &answered)?;
         self.answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
         Ok(answered)
     }
@@ -333,9 +339,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        let (learners, now) = (&self.network.pace.learners, tokio::time::Instant::now());
+        let learners = &self.network.pace.learners;
+        let now = tokio::time::Instant::now();
         // A heartbeat's `hard_ttl` equals the heartbeat interval. An empty stream does not count as an acknowledgement.
-        if self.lane == Lane::Heartbeat && !learners.take_turn(self.target, option.hard_ttl(), now) {
+        if self.lane == Lane::Heartbeat && !learners.should_send(self.target, option.hard_ttl(), now) {
             return Box::pin(async { Ok(Box::pin(futures_util::stream::empty()) as BoxStream<'s, _>) });
         }
         let paced = self.network.pace.of(input);
@@ -349,11 +356,12 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let asked = self.before_asking(&request.vote);
+        let baseline = self.baseline(&request.vote);
         // Wait a whole election timeout, because the voter syncs its log and its watermark before it responds.
-        let mut response = answer(self.time_for(option.hard_ttl()), client.vote(message)).await?;
-        self.admit(&asked, response.standing.take()).await?;
-        convert::voted(response).map_err(|error| malformed(&error))
+        let mut response =
+            response_with_timeout(self.timeout_with_round_trips(option.hard_ttl()), client.vote(message)).await?;
+        self.admit(&baseline, response.standing.take()).await?;
+        convert::vote_response(response).map_err(|error| malformed(&error))
     }
 
     /// This override is required, because openraft's default implementation grants every pre-vote.
@@ -364,10 +372,11 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let asked = self.before_asking(&request.vote);
-        let mut response = answer(self.time_for(option.soft_ttl()), client.pre_vote(message)).await?;
-        self.admit(&asked, response.standing.take()).await?;
-        convert::voted(response).map_err(|error| malformed(&error))
+        let baseline = self.baseline(&request.vote);
+        let mut response =
+            response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.pre_vote(message)).await?;
+        self.admit(&baseline, response.standing.take()).await?;
+        convert::vote_response(response).map_err(|error| malformed(&error))
     }
 
     async fn transfer_leader(
@@ -377,8 +386,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_transfer(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let response = answer(self.time_for(option.soft_ttl()), client.transfer_leader(message)).await?;
-        convert::transferred(response).map_err(|error| malformed(&error))
+        let response =
+            response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.transfer_leader(message))
+                .await?;
+        convert::transfer_response(response).map_err(|error| malformed(&error))
     }
 
     /// Sends a snapshot, and resumes where an earlier attempt stopped. That attempt may be another leader's, because a snapshot
@@ -411,8 +422,8 @@ impl Peer {
     ) -> Result<SnapshotResponse<TypeConfig>, RPCError<TypeConfig>> {
         let mut client = self.client(Lane::Snapshot)?;
         let description = Bytes::copy_from_slice(snapshot.id());
-        let question = wire::SnapshotProgressRequest { header: Some(self.header()), description: description.clone() };
-        let progress = answer(ENTRIES_DEADLINE, client.snapshot_progress(question)).await?;
+        let request = wire::SnapshotProgressRequest { header: Some(self.header()), description: description.clone() };
+        let progress = response_with_timeout(APPEND_TIMEOUT, client.snapshot_progress(request)).await?;
         let first_part = progress.next_part.min(u64::from(snapshot.parts()));
         let header = wire::SnapshotHeader {
             header: Some(self.header()),
@@ -430,9 +441,13 @@ impl Peer {
         let read = reading.await;
         match (installed, read) {
             (Ok(response), _) => {
-                let installed = convert::installed(response.into_inner()).map_err(|error| malformed(&error))?;
+                let installed = convert::install_response(response.into_inner()).map_err(|error| malformed(&error))?;
                 if installed.vote == vote {
-                    self.network.recognition.note_acknowledged(self.target, ballot(&vote), last.as_ref().map(entry_id));
+                    self.network.rollback_detector.note_acknowledged(
+                        self.target,
+                        ballot(&vote),
+                        last.as_ref().map(entry_id),
+                    );
                 }
                 Ok(installed)
             }

@@ -103,19 +103,19 @@ pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, Decod
 ///
 /// # Errors
 /// Never for a member that was read from a membership.
-pub fn alone(node: u64, member: &Member) -> io::Result<Bytes> {
-    log_store::encode(&EntryPayload::Membership(membership_alone(node, member)?))
+pub fn sole_voter_payload(node: u64, member: &Member) -> io::Result<Bytes> {
+    log_store::encode(&EntryPayload::Membership(sole_voter_membership(node, member)?))
 }
 
 /// Encodes, in the state's format, a membership whose only member is the node that wrote `entry`.
 ///
 /// # Errors
-/// As [`alone`].
-pub fn state_alone(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
-    Ok(serde_json::to_vec(&StoredMembership::new(Some(log_id(entry)), membership_alone(entry.node, member)?))?)
+/// As [`sole_voter_payload`].
+pub fn sole_voter_state(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
+    Ok(serde_json::to_vec(&StoredMembership::new(Some(log_id(entry)), sole_voter_membership(entry.node, member)?))?)
 }
 
-fn membership_alone(node: u64, member: &Member) -> io::Result<Membership> {
+fn sole_voter_membership(node: u64, member: &Member) -> io::Result<Membership> {
     Membership::new(vec![BTreeSet::from([node])], BTreeMap::from([(node, member.clone())])).map_err(io::Error::other)
 }
 
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn the_appended_membership_has_one_voter_and_nobody_else() {
-        let found = membership_of(&alone(3, &member("cofre")).unwrap()).unwrap().unwrap();
+        let found = membership_of(&sole_voter_payload(3, &member("cofre")).unwrap()).unwrap().unwrap();
         assert_eq!(found.members, [OfflineMember { id: 3, member: member("cofre"), voter: true }]);
         assert_eq!(found.configurations, [BTreeSet::from([3])]);
         assert!(found.is_quorum(&BTreeSet::from([3])));

@@ -51,7 +51,7 @@ impl Consensus {
         }
         // A log that ends with a later entry of the same leader holds this one too.
         let is_held = metrics.borrow_watched().last_log?.leader_id == entry.leader_id;
-        let may_apply = self.is_verified() && self.0.recognition.takes_part().is_ok();
+        let may_apply = self.is_verified() && self.0.rollback_detector.check_not_suspended().is_ok();
         if is_held && may_apply && entry.leader_id.node_id != self.node() {
             let vote = Vote { leader_id: entry.leader_id, committed: true };
             let mut heartbeat = AppendEntriesRequest {

@@ -32,13 +32,13 @@ const HELD_MAX: Duration = Duration::from_millis(5);
 struct State {
     /// The index after the last entry of the log.
     next_index: u64,
-    /// Counts the calls of `hurry`. Any change releases the delayed requests.
-    hurries: u64,
+    /// Counts the calls of `release_commit_index`. Any change releases the delayed requests.
+    commit_releases: u64,
 }
 
 /// Paces the replication requests of one node. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub struct Pace {
+pub struct ReplicationPacer {
     state: watch::Sender<State>,
     pub(in crate::consensus) learners: LearnerHeartbeats,
     pub(in crate::consensus) disk: DiskTimer,
@@ -57,14 +57,15 @@ impl std::fmt::Debug for Majority {
     }
 }
 
-impl Pace {
+impl ReplicationPacer {
     /// Creates a pace that uses the transport's measured round-trip times.
-    pub fn over(round_trips: RoundTrips) -> Self {
+    pub fn with_round_trips(round_trips: RoundTrips) -> Self {
         Self { round_trips, ..Self::default() }
     }
 
     pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>, timers: Timers) {
-        let (metrics, age_max) = (raft.metrics(), timers.heartbeat() * 12 / 5);
+        let metrics = raft.metrics();
+        let age_max = timers.heartbeat() * 12 / 5;
         let answers = move || metrics.borrow_watched().last_quorum_acked.is_some_and(|at| at.elapsed() <= age_max);
         let _ = self.majority.set(Majority(Box::new(answers)));
     }
@@ -74,11 +75,11 @@ impl Pace {
         self.majority.get().is_some_and(|Majority(answers)| answers())
     }
 
-    pub(in crate::consensus) fn fall_silent(&self, term: u64, until: Instant) {
+    pub(in crate::consensus) fn pause_appends(&self, term: u64, until: Instant) {
         *self.silence.lock().unwrap_or_else(PoisonError::into_inner) = Some((term, until));
     }
 
-    pub(in crate::consensus) fn is_silent_in(&self, term: u64) -> bool {
+    pub(in crate::consensus) fn are_appends_paused(&self, term: u64) -> bool {
         let silence = *self.silence.lock().unwrap_or_else(PoisonError::into_inner);
         silence.is_some_and(|(of, until)| of == term && Instant::now() < until)
     }
@@ -89,11 +90,11 @@ impl Pace {
     }
 
     /// Releases the commit index at once, because a follower is waiting for it.
-    pub(in crate::consensus) fn hurry(&self) {
-        self.state.send_modify(|state| state.hurries += 1);
+    pub(in crate::consensus) fn release_commit_index(&self) {
+        self.state.send_modify(|state| state.commit_releases += 1);
     }
 
-    /// Paces `requests`. After a request with entries, the next request waits for new entries, for `hurry` or for `HELD_MAX`.
+    /// Paces `requests`. After a request with entries, the next request waits for new entries, for `release_commit_index` or for `HELD_MAX`.
     pub(in crate::consensus) fn of<S>(
         &self,
         requests: S,
@@ -104,13 +105,13 @@ impl Pace {
         let state = (requests, self.state.subscribe(), None::<State>);
         Box::pin(stream::unfold(state, |(mut requests, mut pace, sent)| async move {
             if let Some(sent) = sent {
-                let due = |now: &State| now.next_index > sent.next_index || now.hurries != sent.hurries;
+                let due = |now: &State| now.next_index > sent.next_index || now.commit_releases != sent.commit_releases;
                 // The next request is also due after a timeout, or if the log was dropped.
                 let _ = timeout(HELD_MAX, pace.wait_for(due)).await;
             }
             let request = requests.next().await?;
-            let hurries = pace.borrow().hurries;
-            let sent = request.entries.last().map(|last| State { next_index: last.log_id.index + 1, hurries });
+            let commit_releases = pace.borrow().commit_releases;
+            let sent = request.entries.last().map(|last| State { next_index: last.log_id.index + 1, commit_releases });
             Some((request, (requests, pace, sent)))
         }))
     }
@@ -136,7 +137,7 @@ mod tests {
 
     #[tokio::test]
     async fn commit_index_waits_for_new_entries_a_reader_or_the_timeout() {
-        let pace = Pace::default();
+        let pace = ReplicationPacer::default();
         pace.appended(3);
         let requests = [request(&[1, 2]), request(&[]), request(&[3]), request(&[]), request(&[4])];
         let mut paced = pace.of(stream::iter(requests));
@@ -151,7 +152,7 @@ mod tests {
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
         pace.appended(4);
         assert!(paced.next().now_or_never().is_none());
-        pace.hurry();
+        pace.release_commit_index();
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 0);
 
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);

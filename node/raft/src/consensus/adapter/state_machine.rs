@@ -20,7 +20,9 @@ use futures_util::{Stream, StreamExt};
 use openraft::OptionalSend;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use plantao_domain::planted::{Bug, planted};
-use plantao_domain::{ClusterTime, Command, MemView, Outcome, Overlay, View, ViewFault, codec, digest, rows, upgrade};
+use plantao_domain::{
+    Changes, ClusterTime, Command, Envelope, MemView, Outcome, Overlay, View, ViewFault, codec, digest, rows, upgrade,
+};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::types::{
@@ -148,7 +150,7 @@ impl Applier {
     /// Cancels any snapshot in progress and blocks until the applier thread has ended. openraft must drop the state machine
     /// first.
     pub(crate) fn join(&self) {
-        self.snapshots.give_up();
+        self.snapshots.cancel_builds();
         self.worker.join();
     }
 }
@@ -172,16 +174,16 @@ impl StateMachine {
     }
 
     /// Waits until the rows are verified. The wait is here because the simulation has no applier thread.
-    async fn verified(&self) -> Result<(), ApplyError> {
+    async fn wait_until_verified(&self) -> Result<(), ApplyError> {
         let trust = self.store.trust();
-        if trust.is_given() {
+        if trust.is_verified() {
             return Ok(());
         }
         trust.wait().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
     }
 }
 
-async fn ask<T>(jobs: &mpsc::Sender<Job>, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, ApplyError> {
+async fn run_job<T>(jobs: &mpsc::Sender<Job>, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, ApplyError> {
     let (reply, answer) = oneshot::channel();
     jobs.send(job(reply)).await.map_err(|_| ApplyError::Stopped)?;
     answer.await.map_err(|_| ApplyError::Stopped)?
@@ -208,7 +210,7 @@ impl Worker {
     fn apply(&self, group: Group) -> Result<(), ApplyError> {
         let mut entries = group.into_iter().peekable();
         while entries.peek().is_some() {
-            let (batch, answers) = self.gather(&mut entries)?;
+            let (batch, answers) = self.build_batch(&mut entries)?;
             let Some(batch) = batch else { break };
             self.store.apply(batch).map_err(ApplyError::State)?;
             // Publish first, so that a proposer that gets its answer also finds the rows and the progress.
@@ -222,7 +224,7 @@ impl Worker {
 
     /// Applies entries in order to one overlay until the batch is full. Returns the batch and the responses for the proposers.
     #[expect(clippy::type_complexity, reason = "the two halves of one batch")]
-    fn gather(
+    fn build_batch(
         &self,
         entries: &mut impl Iterator<Item = EntryResponder<TypeConfig>>,
     ) -> Result<(Option<Batch>, Vec<(ApplyResponder<TypeConfig>, Applied)>), ApplyError> {
@@ -252,36 +254,21 @@ impl Worker {
                     proposal = normal.payload;
                     let mut envelope =
                         codec::decode_envelope(&proposal).map_err(|source| ApplyError::Entry { index, source })?;
-                    let unread = |source| ApplyError::Level { index, source };
-                    self.levels.check(upgrade::level_needed(&envelope.command)).map_err(unread)?;
+                    self.levels
+                        .check(upgrade::level_needed(&envelope.command))
+                        .map_err(|source| ApplyError::Level { index, source })?;
                     // Cluster time never goes back, whichever leader stamped the entry.
                     last_time = last_time.max(envelope.proposed_at.millis());
                     envelope.proposed_at = ClusterTime::saturating_from_millis(last_time);
                     let view: &dyn View = if planted(Bug::GroupSeesOldRows) { &*self.store } else { &overlay };
-                    let done = plantao_domain::apply(view, at, &envelope)
-                        .map_err(|source| ApplyError::View { index, source })?;
-                    let level = match &envelope.command {
-                        Command::RaiseLevel { to, .. } => Some(*to),
-                        Command::CreateCluster { level, .. } => *level,
-                        _ => None,
-                    };
-                    if let Some(level) = level
-                        && matches!(done.outcome, Outcome::Confirmed { changed: true, .. })
-                    {
-                        // Record the format level before writing the rows, to keep out a program that cannot read them.
-                        self.levels.reach(level).map_err(unread)?;
-                    }
-                    bytes += done
-                        .changes
-                        .iter()
-                        .map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len))
-                        .sum::<usize>();
+                    let (decided, changes) = self.apply_envelope(view, at, &envelope)?;
+                    bytes += size_in_bytes(&changes);
                     let is_left_out =
                         planted(Bug::ConfirmedNotWritten) || planted(Bug::FollowerSkips) && responder.is_none();
                     if !(is_left_out && index.is_multiple_of(64)) {
-                        overlay.write(done.changes);
+                        overlay.write(changes);
                     }
-                    outcome = codec::encode_outcome(&done.outcome);
+                    outcome = codec::encode_outcome(&decided);
                 }
             }
             chain = digest::chain(&chain, at, &proposal, &outcome);
@@ -296,6 +283,29 @@ impl Worker {
         Ok((batch, answers))
     }
 
+    /// Runs the rules on one envelope. If the command raises the format level, records that level on disk before any row is
+    /// written, to keep out a program that cannot read the rows.
+    fn apply_envelope(
+        &self,
+        view: &dyn View,
+        at: plantao_domain::LogId,
+        envelope: &Envelope,
+    ) -> Result<(Outcome, Changes), ApplyError> {
+        let index = at.index;
+        let result = plantao_domain::apply(view, at, envelope).map_err(|source| ApplyError::View { index, source })?;
+        let level = match &envelope.command {
+            Command::RaiseLevel { to, .. } => Some(*to),
+            Command::CreateCluster { level, .. } => *level,
+            _ => None,
+        };
+        if let Some(level) = level
+            && matches!(result.outcome, Outcome::Confirmed { changed: true, .. })
+        {
+            self.levels.mark_reached(level).map_err(|source| ApplyError::Level { index, source })?;
+        }
+        Ok((result.outcome, result.changes))
+    }
+
     fn publish(&self) {
         self.published.send_replace(Progress::of(&self.store.meta()));
     }
@@ -308,7 +318,7 @@ impl Worker {
     fn install(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
         // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
-        self.levels.reach(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
+        self.levels.mark_reached(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
             self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
         }
@@ -329,6 +339,10 @@ impl Worker {
         }
         self.snapshots.adopt(receiver).map(drop)
     }
+}
+
+fn size_in_bytes(changes: &Changes) -> usize {
+    changes.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum()
 }
 
 /// Reads the format level from a snapshot's rows. The rows are in key order, so the scan stops at the level's row.
@@ -368,7 +382,7 @@ pub(in crate::consensus) fn snapshot_meta(meta: &StateMeta) -> Result<SnapshotMe
     Ok(SnapshotMeta { last_log_id: meta.applied.map(log_id), last_membership: stored_membership(&meta.membership)? })
 }
 
-fn described(snapshot: Arc<VerifiedSnapshot>) -> Result<Snapshot<Arc<VerifiedSnapshot>>, ApplyError> {
+fn with_meta(snapshot: Arc<VerifiedSnapshot>) -> Result<Snapshot<Arc<VerifiedSnapshot>>, ApplyError> {
     Ok(Snapshot { meta: snapshot_meta(snapshot.meta())?, snapshot })
 }
 
@@ -386,7 +400,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     where
         S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
     {
-        self.verified().await?;
+        self.wait_until_verified().await?;
         let mut groups = entries.ready_chunks(GROUP_ENTRIES_MAX);
         let mut before: Option<oneshot::Receiver<Result<(), ApplyError>>> = None;
         while let Some(group) = groups.next().await {
@@ -404,8 +418,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        let frozen = match self.verified().await {
-            Ok(()) => ask(&self.jobs, Job::Freeze).await,
+        let frozen = match self.wait_until_verified().await {
+            Ok(()) => run_job(&self.jobs, Job::Freeze).await,
             Err(error) => Err(error),
         };
         SnapshotBuilder {
@@ -417,12 +431,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn install_snapshot(&mut self, _meta: &SnapshotMeta, snapshot: Arc<VerifiedSnapshot>) -> io::Result<()> {
-        self.verified().await?;
-        Ok(ask(&self.jobs, |reply| Job::Install(snapshot, reply)).await?)
+        self.wait_until_verified().await?;
+        Ok(run_job(&self.jobs, |reply| Job::Install(snapshot, reply)).await?)
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot<Arc<VerifiedSnapshot>>>> {
-        Ok(self.snapshots.current().map(described).transpose()?)
+        Ok(self.snapshots.current().map(with_meta).transpose()?)
     }
 }
 
@@ -462,14 +476,17 @@ impl SnapshotBuilder {
             self.store.health().map_err(ApplyError::State)?;
             tracing::warn!(error = %plantao_message::chain(&error), "no snapshot was made, so the log grows");
             // A retry with no more free space would only fill the disk again.
-            let too_little = full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
+            let free_at_failure =
+                full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
-                if tokio::time::timeout(pause, self.snapshots.given_up()).await.is_ok() {
+                if tokio::time::timeout(pause, self.snapshots.wait_until_cancelled()).await.is_ok() {
                     return Err(ApplyError::Snapshot(snapshot::Error::GivenUp));
                 }
-                if too_little
-                    .is_none_or(|(directory, then)| free_blocks(directory).is_none_or(|now| now > then + then / 4))
-                {
+                let may_fit = match free_at_failure {
+                    Some((directory, before)) => free_blocks(directory).is_none_or(|now| now > before + before / 4),
+                    None => true,
+                };
+                if may_fit {
                     break;
                 }
             }
@@ -481,17 +498,17 @@ impl SnapshotBuilder {
         for _ in 0..FREEZES_MAX {
             let frozen = match self.frozen.take() {
                 Some(frozen) => frozen?,
-                None => ask(&self.jobs, Job::Freeze).await?,
+                None => run_job(&self.jobs, Job::Freeze).await?,
             };
             let snapshots = Arc::clone(&self.snapshots);
-            let mut unhurried = ThrottledScan::new(frozen, plantao_node_base::work::rest);
-            let built = plantao_node_base::work::blocking(move || snapshots.build(&mut unhurried)).await;
+            let mut throttled = ThrottledScan::new(frozen, plantao_node_base::work::rest);
+            let built = plantao_node_base::work::blocking(move || snapshots.build(&mut throttled)).await;
             match built.map_err(|_| ApplyError::Stopped)? {
                 Err(snapshot::Error::State(state::Error::FreezeOverflow)) => {}
                 built => return built.map_err(ApplyError::Snapshot),
             }
         }
-        ask(&self.jobs, Job::Build).await
+        run_job(&self.jobs, Job::Build).await
     }
 }
 
@@ -506,6 +523,6 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;
         self.snapshots.hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
-        Ok(described(snapshot)?)
+        Ok(with_meta(snapshot)?)
     }
 }

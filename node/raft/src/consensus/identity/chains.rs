@@ -18,7 +18,7 @@ use plantao_node_store::storage::state::StateStore;
 use plantao_proto::peer::v1::{ChainLink, ChainVerdict, HelloResponse};
 use tokio::time::Instant;
 
-use super::own_chain::OwnChain;
+use super::own_chain::LocalDigests;
 
 /// A voter that has fallen silent may be rolled back meanwhile, so its agreement counts only this long.
 const SUPPORT_TTL: Duration = Duration::from_secs(6);
@@ -26,8 +26,8 @@ const SUPPORT_TTL: Duration = Duration::from_secs(6);
 const ALARM_AFTER: Duration = Duration::from_secs(5);
 
 /// Compares this node's chain of audit digests with those of its peers.
-pub struct Chains {
-    own: OwnChain,
+pub struct DigestComparer {
+    own: LocalDigests,
     peers: Mutex<Peers>,
 }
 
@@ -57,9 +57,9 @@ struct Difference {
     has_majority: bool,
 }
 
-impl Chains {
+impl DigestComparer {
     pub fn new(node: u64, rows: &Arc<dyn StateStore>) -> Self {
-        Self { own: OwnChain::new(rows), peers: Mutex::new(Peers { node, ..Peers::default() }) }
+        Self { own: LocalDigests::new(rows), peers: Mutex::new(Peers { node, ..Peers::default() }) }
     }
 
     /// Sets the voters, and forgets the nodes that are no longer members.
@@ -70,7 +70,7 @@ impl Chains {
     }
 
     /// Returns the index and digest to send in the next Hello to `peer`.
-    pub(in crate::consensus) async fn question(&self, peer: u64) -> Option<ChainLink> {
+    pub(in crate::consensus) async fn next_digest_to_send(&self, peer: u64) -> Option<ChainLink> {
         let known = self.peers().results.get(&peer).copied().unwrap_or_default();
         let applied = self.own.applied();
         let index = known.difference.map(|it| it.index).or(known.behind_at).unwrap_or(applied).min(applied);
@@ -110,8 +110,8 @@ impl Chains {
     }
 
     /// The peers whose data differ from this node's while no majority decides between the two.
-    pub fn undecided(&self) -> Vec<u64> {
-        self.peers().undecided()
+    pub fn undecided_peers(&self) -> Vec<u64> {
+        self.peers().undecided_peers()
     }
 
     /// Returns how long ago the data of `peer` last matched this node's.
@@ -162,7 +162,7 @@ impl Peers {
 
     /// Returns the peers with a lasting difference where neither side has a majority, or both do. Both can, if they have changed
     /// their voters since they diverged.
-    fn undecided(&self) -> Vec<u64> {
+    fn undecided_peers(&self) -> Vec<u64> {
         let is_undecided =
             |it: Difference| it.since.elapsed() >= ALARM_AFTER && it.has_majority == self.has_majority(it.index);
         self.results.iter().filter(|(_, it)| it.difference.is_some_and(is_undecided)).map(|(peer, _)| *peer).collect()
@@ -184,11 +184,11 @@ mod tests {
         assert!(!peers.note_answer(2, 50, Differs, 50));
         assert!(!peers.note_answer(3, 40, Same, 40));
         assert!(!peers.has_majority(50), "node 3 is behind the difference");
-        assert!(peers.undecided().is_empty(), "a majority may still form");
+        assert!(peers.undecided_peers().is_empty(), "a majority may still form");
         tokio::time::advance(ALARM_AFTER).await;
-        assert_eq!(peers.undecided(), [2]);
+        assert_eq!(peers.undecided_peers(), [2]);
         peers.note_answer(3, 60, Same, 60);
-        assert!(peers.has_majority(50) && peers.undecided().is_empty());
+        assert!(peers.has_majority(50) && peers.undecided_peers().is_empty());
         tokio::time::advance(SUPPORT_TTL * 2).await;
         assert!(!peers.has_majority(50), "node 3 may have been rolled back since");
     }
@@ -200,7 +200,7 @@ mod tests {
         peers.note_answer(3, 50, Same, 50);
         assert!(!peers.note_answer(2, 50, Outvoted, 70), "each side has a majority of its own voters");
         tokio::time::advance(ALARM_AFTER).await;
-        assert_eq!(peers.undecided(), [2]);
+        assert_eq!(peers.undecided_peers(), [2]);
     }
 
     #[tokio::test(start_paused = true)]
@@ -208,7 +208,7 @@ mod tests {
         let mut peers = first_of_three();
         assert!(!peers.note_answer(2, 50, Behind, 20) && !peers.note_answer(3, 50, Unspecified, 50));
         tokio::time::advance(ALARM_AFTER).await;
-        assert!(peers.undecided().is_empty());
+        assert!(peers.undecided_peers().is_empty());
         assert_eq!(peers.results[&2].behind_at, Some(20));
     }
 }

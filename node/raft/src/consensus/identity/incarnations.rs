@@ -56,7 +56,7 @@ impl Default for Incarnations {
 }
 
 /// Adds the refusing node's incarnation to a refusal.
-pub fn tell(refusal: &mut Status, incarnation: u32) {
+pub fn attach_to_refusal(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
 }
 
@@ -75,7 +75,7 @@ mod tests {
         let mut refusal = Status::failed_precondition("older");
         heard.learn(&refusal);
         assert_eq!(*heard.watch().borrow(), 0);
-        tell(&mut refusal, 3);
+        attach_to_refusal(&mut refusal, 3);
         heard.learn(&refusal);
         heard.note(2);
         assert_eq!(*heard.watch().borrow(), 3);

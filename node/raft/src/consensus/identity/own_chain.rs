@@ -16,7 +16,7 @@ const READ_TIME_MAX: Duration = Duration::from_millis(200);
 /// Number of cached digests. The cache spares an idle cluster from reading rows.
 const DIGESTS_KEPT: usize = 64;
 
-pub(super) struct OwnChain {
+pub(super) struct LocalDigests {
     /// Weak, because a node that has stopped must release its files while handles of it still exist.
     rows: Weak<dyn StateStore>,
     /// Allows one read at a time, so that a hanging disk blocks only one thread.
@@ -24,7 +24,7 @@ pub(super) struct OwnChain {
     digests: Mutex<BTreeMap<u64, [u8; 32]>>,
 }
 
-impl OwnChain {
+impl LocalDigests {
     pub(super) fn new(rows: &Arc<dyn StateStore>) -> Self {
         Self { rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
     }
@@ -44,7 +44,7 @@ impl OwnChain {
         let digests = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
         let read = async {
             let turn = Arc::clone(&self.reading).acquire_owned().await.ok()?;
-            let rows = self.rows.upgrade().filter(|rows| rows.trust().is_given())?;
+            let rows = self.rows.upgrade().filter(|rows| rows.trust().is_verified())?;
             blocking(move || (chain_at(&*rows, index), turn).0).await.ok()?.ok()?
         };
         let known = digests().get(&index).copied();

@@ -28,10 +28,10 @@ use tokio::sync::{OwnedMutexGuard, watch};
 use tokio::time::{Instant, sleep};
 
 use super::peer_progress::{NodeStart, PeerProgress};
-use crate::consensus::adapter::convert::Affiliation;
+use crate::consensus::adapter::convert::ClusterIdentity;
 use plantao_node_store::storage::double::DoubleFile;
 use plantao_node_store::storage::fs::FsError;
-use plantao_node_store::storage::starts::Lacks;
+use plantao_node_store::storage::starts::LostData;
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
 /// Limit on the remembered peers, so that forged node ids cannot fill the memory.
@@ -54,7 +54,7 @@ const WRITE_EVERY: Duration = Duration::from_secs(1);
 pub enum Objection {
     /// The peer's data directory was rolled back.
     #[error("its data directory was rolled back: {0}")]
-    OldCopy(Lacks),
+    OldCopy(LostData),
     /// Another server runs under the peer's node id.
     #[error("another server runs with its node number, at {address}")]
     Twice {
@@ -98,20 +98,20 @@ pub(in crate::consensus) struct PeerHistory {
 }
 
 impl PeerHistory {
-    /// Returns the committed entries or the vote that the peer had in this history and lacks in the report `told`.
-    fn lacked_by(&self, told: &PeerProgress) -> Option<Lacks> {
-        let last = told.progress.last;
+    /// Returns the committed entries or the vote that the peer had in this history and lacks in the report `report`.
+    fn lost_data_in(&self, report: &PeerProgress) -> Option<LostData> {
+        let last = report.progress.last;
         if let Some(held) = self.held
             && last.is_none_or(|last| last < held || last.index < held.index)
         {
-            return Some(Lacks::Entries { had: held.index, has: last.map_or(0, |last| last.index) });
+            return Some(LostData::Entries { had: held.index, has: last.map_or(0, |last| last.index) });
         }
-        (told.progress.vote < self.vote).then_some(Lacks::Vote)
+        (report.progress.vote < self.vote).then_some(LostData::Vote)
     }
 
-    fn start_of(&self, told: &PeerProgress) -> Start {
-        let Some(since) = told.starts.checked_sub(self.starts) else { return Start::Other };
-        let then = usize::try_from(since).ok().and_then(|since| told.start_ids.get(since));
+    fn start_of(&self, report: &PeerProgress) -> Start {
+        let Some(since) = report.starts.checked_sub(self.starts) else { return Start::Other };
+        let then = usize::try_from(since).ok().and_then(|since| report.start_ids.get(since));
         match (since, then) {
             (0, Some(id)) if *id == self.start_id => Start::Same,
             // The peer has restarted more often than its report lists start ids, so only its entries and vote can be checked.
@@ -121,11 +121,11 @@ impl PeerHistory {
         }
     }
 
-    fn learn(&mut self, told: &PeerProgress) {
-        self.starts = told.starts;
-        self.start_id = told.start_id();
-        self.held = self.held.max(told.progress.held);
-        self.vote = self.vote.max(told.progress.vote);
+    fn learn(&mut self, report: &PeerProgress) {
+        self.starts = report.starts;
+        self.start_id = report.start_id();
+        self.held = self.held.max(report.progress.held);
+        self.vote = self.vote.max(report.progress.vote);
     }
 }
 
@@ -139,7 +139,7 @@ enum Start {
 
 /// Whether the peer's accepted start is saved in the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-enum Saving {
+enum SaveState {
     #[default]
     Due,
     Done,
@@ -150,7 +150,7 @@ enum Saving {
 #[derive(Default)]
 struct PeerState {
     remembered: PeerHistory,
-    saving: Saving,
+    saving: SaveState,
     /// When this node accepted the peer's current start.
     since: Option<Instant>,
     /// When the accepted start was last heard.
@@ -160,7 +160,7 @@ struct PeerState {
     connection: Option<Connection>,
     address: String,
     /// A start whose response showed less progress than it had reported before the request, and what it lacked.
-    reverted: Option<(u32, Lacks)>,
+    reverted: Option<(u32, LostData)>,
     refused: Option<RefusedStart>,
 }
 
@@ -175,62 +175,69 @@ struct RefusedStart {
 impl PeerState {
     fn is_connected(&self, now: Instant) -> bool {
         match &self.connection {
-            Some(connection) => is_young(self.heard, CONNECTED_MAX, now) && (connection.is_open)(),
-            None => self.works(now),
+            Some(connection) => is_recent(self.heard, CONNECTED_MAX, now) && (connection.is_open)(),
+            None => self.is_backed_by_majority(now),
         }
     }
 
     /// Whether a majority was recently known to accept the peer's current start.
-    fn works(&self, now: Instant) -> bool {
-        is_young(self.worked, MAJORITY_REPORT_TTL, now)
+    fn is_backed_by_majority(&self, now: Instant) -> bool {
+        is_recent(self.worked, MAJORITY_REPORT_TTL, now)
     }
 
-    /// Checks a peer's report for a rollback or a clone. For a response, `asked` is the history from before the request.
-    fn judge(&mut self, told: &PeerProgress, asked: Option<&PeerHistory>, now: Instant) -> Result<(), Objection> {
+    /// Checks a peer's report for a rollback or a clone. For a response, `baseline` is the history from before the request.
+    fn check_report(
+        &mut self,
+        report: &PeerProgress,
+        baseline: Option<&PeerHistory>,
+        now: Instant,
+    ) -> Result<(), Objection> {
         if let Some((start_id, lacks)) = self.reverted
-            && told.start_ids.contains(&start_id)
+            && report.start_ids.contains(&start_id)
         {
             return Err(Objection::OldCopy(lacks));
         }
-        let start = self.remembered.start_of(told);
+        let start = self.remembered.start_of(report);
         if start != Start::Same && self.is_connected(now) {
             let address = if self.address.is_empty() { "?" } else { &self.address };
             return Err(Objection::Twice { address: address.to_owned() });
         }
         let lacks = match start {
-            Start::Same => asked.and_then(|asked| asked.lacked_by(told)),
-            Start::Later => self.remembered.lacked_by(told),
+            Start::Same => baseline.and_then(|baseline| baseline.lost_data_in(report)),
+            Start::Later => self.remembered.lost_data_in(report),
             // A delayed request may show less than the server has, so only a response proves missing entries or votes.
-            Start::Other => Some(asked.and_then(|asked| asked.lacked_by(told)).unwrap_or(Lacks::Start)),
+            Start::Other => {
+                Some(baseline.and_then(|baseline| baseline.lost_data_in(report)).unwrap_or(LostData::Start))
+            }
         };
         let Some(lacks) = lacks else { return Ok(()) };
         if start == Start::Same {
             // A virtual machine that was restored with its memory continues as the same start, so remember the rollback.
-            self.reverted = Some((told.start_id(), lacks));
+            self.reverted = Some((report.start_id(), lacks));
         }
         Err(Objection::OldCopy(lacks))
     }
 
-    fn learn(&mut self, told: &PeerProgress, connection: Option<&Connection>, now: Instant) {
+    fn learn(&mut self, report: &PeerProgress, connection: Option<&Connection>, now: Instant) {
         // This start is accepted, so drop any earlier objection to it.
-        self.refused.take_if(|refused| refused.start_id == told.start_id());
-        if self.remembered.start_id != told.start_id() {
+        self.refused.take_if(|refused| refused.start_id == report.start_id());
+        if self.remembered.start_id != report.start_id() {
             self.begin();
         }
         self.since.get_or_insert(now);
-        self.remembered.learn(told);
+        self.remembered.learn(report);
         self.heard = Some(now);
-        if told.led {
+        if report.led {
             self.worked = Some(now);
         }
         if let Some(connection) = connection {
-            self.address = place(told, connection);
+            self.address = describe_location(report, connection);
             self.connection = Some(connection.clone());
         } else {
             // The start has outlived the connection of its last Hello, so the closed connection says nothing about the process.
             self.connection.take_if(|connection| !(connection.is_open)());
             if self.address.is_empty() {
-                self.address.clone_from(&told.peer_address);
+                self.address.clone_from(&report.peer_address);
             }
         }
     }
@@ -238,24 +245,24 @@ impl PeerState {
     /// Resets the state for a newly accepted start, whose server is still unknown.
     fn begin(&mut self) {
         (self.since, self.heard, self.worked, self.connection) = (None, None, None, None);
-        self.saving = Saving::Due;
+        self.saving = SaveState::Due;
         self.address.clear();
     }
 
     /// Whether `start` precedes the accepted start, and may simply have ended. The leader then names it only because it has not
     /// noticed the restart yet, and going back would forget a start that this node has confirmed.
-    fn may_have_ended(&self, start: NodeStart, asked: Instant) -> bool {
+    fn may_have_ended(&self, start: NodeStart, baseline: Instant) -> bool {
         let Some(since) = self.since.filter(|_| start.starts < self.remembered.starts) else { return false };
         let refused = self.refused.as_ref();
         let is_heard = refused.is_some_and(|refused| refused.start_id == start.start_id && refused.last >= since);
-        !is_heard && is_young(Some(since), CONNECTED_MAX, asked)
+        !is_heard && is_recent(Some(since), CONNECTED_MAX, baseline)
     }
 
-    /// Adopts the start that the leader accepts. The leader was asked at `asked`. Returns whether this replaced another start.
-    fn follow(&mut self, start: NodeStart, asked: Instant, now: Instant) -> bool {
+    /// Adopts the start that the leader accepts. The leader was asked at `baseline`. Returns whether this replaced another start.
+    fn follow(&mut self, start: NodeStart, baseline: Instant, now: Instant) -> bool {
         let is_other = self.remembered.start_id != start.start_id;
         if is_other {
-            if self.since.is_some_and(|since| since > asked) || self.may_have_ended(start, asked) {
+            if self.since.is_some_and(|since| since > baseline) || self.may_have_ended(start, baseline) {
                 // The peer may have restarted since the leader was asked. The leader's next response will show that.
                 return false;
             }
@@ -268,14 +275,14 @@ impl PeerState {
         is_other
     }
 
-    fn refuse(&mut self, told: &PeerProgress, connection: Option<&Connection>, objection: Objection, now: Instant) {
-        let start_id = told.start_id();
-        let address = connection.map(|connection| place(told, connection));
+    fn refuse(&mut self, report: &PeerProgress, connection: Option<&Connection>, objection: Objection, now: Instant) {
+        let start_id = report.start_id();
+        let address = connection.map(|connection| describe_location(report, connection));
         match &mut self.refused {
             Some(refused) if refused.start_id == start_id => {
                 refused.last = now;
                 // Keep a certain objection, even if a later request shows only a missing start.
-                if !refused.objection.is_certain() || objection != Objection::OldCopy(Lacks::Start) {
+                if !refused.objection.is_certain() || objection != Objection::OldCopy(LostData::Start) {
                     refused.objection = objection;
                 }
                 refused.address = address.unwrap_or_else(|| std::mem::take(&mut refused.address));
@@ -288,30 +295,30 @@ impl PeerState {
     }
 }
 
-fn is_young(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
+fn is_recent(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
     at.is_some_and(|at| now.saturating_duration_since(at) <= age_max)
 }
 
 /// Formats a server's advertised address with its remote address, because a clone may advertise the original's address.
-fn place(told: &PeerProgress, connection: &Connection) -> String {
-    if told.peer_address.is_empty() {
+fn describe_location(report: &PeerProgress, connection: &Connection) -> String {
+    if report.peer_address.is_empty() {
         connection.from.clone()
     } else {
-        format!("{} (calls from {})", told.peer_address, connection.from)
+        format!("{} (calls from {})", report.peer_address, connection.from)
     }
 }
 
 /// What this node remembers of all its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct PeerMemory {
-    us: Affiliation,
+    us: ClusterIdentity,
     peers: Arc<Mutex<BTreeMap<u64, PeerState>>>,
     /// Counts newly learned starts and votes. Each change triggers an immediate write of the file.
     urgent: Arc<watch::Sender<u64>>,
 }
 
 impl PeerMemory {
-    pub fn new(us: Affiliation) -> Self {
+    pub fn new(us: ClusterIdentity) -> Self {
         Self { us, peers: Arc::default(), urgent: Arc::new(watch::Sender::new(0)) }
     }
 
@@ -320,29 +327,29 @@ impl PeerMemory {
         self.us.node
     }
 
-    /// Returns the history of `node`. Take it before a request, and pass it to [`Self::hear`] with the response.
+    /// Returns the history of `node`. Take it before a request, and pass it to [`Self::check_and_remember`] with the response.
     pub(in crate::consensus) fn known(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(&node).map(|known| known.remembered).unwrap_or_default()
     }
 
-    /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `asked` is
+    /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `baseline` is
     /// the history from before the request. For an incoming Hello, `connection` is its connection.
     ///
     /// # Errors
     /// The objection to the sender. The caller must then ignore the sender's message.
-    pub(in crate::consensus) fn hear(
+    pub(in crate::consensus) fn check_and_remember(
         &self,
         from: u64,
-        told: &PeerProgress,
-        asked: Option<&PeerHistory>,
+        report: &PeerProgress,
+        baseline: Option<&PeerHistory>,
         connection: Option<&Connection>,
         now: Instant,
     ) -> Result<(), Objection> {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let is_new = !peers.contains_key(&from);
         if is_new {
-            if told.suspended {
+            if report.suspended {
                 return Ok(());
             }
             if peers.len() >= PEERS_MAX {
@@ -354,18 +361,18 @@ impl PeerMemory {
         }
         let known = peers.entry(from).or_insert_with(|| {
             let mut known = PeerState::default();
-            known.remembered.learn(told);
+            known.remembered.learn(report);
             known
         });
-        if let Err(objection) = known.judge(told, asked, now) {
-            known.refuse(told, connection, objection.clone(), now);
+        if let Err(objection) = known.check_report(report, baseline, now) {
+            known.refuse(report, connection, objection.clone(), now);
             return Err(objection);
         }
-        if told.suspended {
+        if report.suspended {
             return Ok(());
         }
         let (start_id, vote) = (known.remembered.start_id, known.remembered.vote);
-        known.learn(told, connection, now);
+        known.learn(report, connection, now);
         if is_new || (start_id, vote) != (known.remembered.start_id, known.remembered.vote) {
             self.urgent.send_modify(|count| *count += 1);
         }
@@ -384,13 +391,13 @@ impl PeerMemory {
         connected.map(start).collect()
     }
 
-    /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `asked`.
-    pub(in crate::consensus) fn follow(&self, works_with: &[NodeStart], asked: Instant, now: Instant) {
+    /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `baseline`.
+    pub(in crate::consensus) fn follow(&self, works_with: &[NodeStart], baseline: Instant, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let mut changed = false;
         for start in works_with.iter().filter(|start| start.node != self.us.node) {
             if peers.len() < PEERS_MAX || peers.contains_key(&start.node) {
-                changed |= peers.entry(start.node).or_default().follow(*start, asked, now);
+                changed |= peers.entry(start.node).or_default().follow(*start, baseline, now);
             }
         }
         if changed {
@@ -400,17 +407,19 @@ impl PeerMemory {
 
     /// Replaces the history of node `from` with this start, which a majority accepts and which has all of this node's committed
     /// entries. Does nothing if the previous start is still connected and a majority accepts that start too.
-    pub(in crate::consensus) fn accept(&self, from: u64, told: &PeerProgress, now: Instant) {
+    pub(in crate::consensus) fn accept(&self, from: u64, report: &PeerProgress, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.works(now)) {
+        if let Some(known) =
+            peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.is_backed_by_majority(now))
+        {
             *known = PeerState::default();
-            known.learn(told, None, now);
+            known.learn(report, None, now);
             self.urgent.send_modify(|count| *count += 1);
         }
     }
 
     /// Node `from` denies an entry that it had acknowledged to this leader.
-    pub(in crate::consensus) fn note_reverted(&self, from: u64, lacks: Lacks) {
+    pub(in crate::consensus) fn note_reverted(&self, from: u64, lacks: LostData) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = peers.get_mut(&from) {
             known.reverted = Some((known.remembered.start_id, lacks));
@@ -453,7 +462,7 @@ impl PeerMemory {
         let record = file.content().filter(|record| record.is_of(self.us));
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
-            let known = PeerState { remembered: peer.remembered(), saving: Saving::Done, ..PeerState::default() };
+            let known = PeerState { remembered: peer.remembered(), saving: SaveState::Done, ..PeerState::default() };
             peers.insert(peer.node, known);
         }
         drop(peers);
@@ -483,7 +492,7 @@ impl PeerMemory {
     pub(in crate::consensus) async fn save_start(&self, node: u64, file: &PeersFile) {
         let is_due = || {
             let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-            peers.get(&node).is_some_and(|known| known.saving == Saving::Due)
+            peers.get(&node).is_some_and(|known| known.saving == SaveState::Due)
         };
         if is_due() {
             let open = Arc::clone(&file.0).lock_owned().await;
@@ -496,14 +505,14 @@ impl PeerMemory {
     /// Returns the id of the accepted start of `node`, if that start is saved in the file.
     pub(in crate::consensus) fn saved_start(&self, node: u64) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).filter(|known| known.saving == Saving::Done).map(|known| known.remembered.start_id)
+        peers.get(&node).filter(|known| known.saving == SaveState::Done).map(|known| known.remembered.start_id)
     }
 
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
     async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
         let (memory, record) = (self.clone(), self.record());
         if !open.is_failing && open.file.content() == Some(&record) {
-            return self.note_saving(&record, Saving::Done);
+            return self.note_saving(&record, SaveState::Done);
         }
         let writing = plantao_node_base::work::blocking(move || {
             let written = open.file.write(record.clone());
@@ -511,17 +520,17 @@ impl PeerMemory {
                 tracing::warn!(%error, "what this node remembers of the others cannot be written");
             }
             open.is_failing = written.is_err();
-            memory.note_saving(&record, if written.is_ok() { Saving::Done } else { Saving::Failed });
+            memory.note_saving(&record, if written.is_ok() { SaveState::Done } else { SaveState::Failed });
         });
         // An error means that the runtime is shutting down.
         let _ = writing.await;
     }
 
-    fn note_saving(&self, record: &Record, saving: Saving) {
+    fn note_saving(&self, record: &Record, saving: SaveState) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in &record.peers {
             let known = peers.get_mut(&peer.node).filter(|known| known.remembered.start_id == peer.start_id);
-            if let Some(known) = known.filter(|known| known.saving != Saving::Done) {
+            if let Some(known) = known.filter(|known| known.saving != SaveState::Done) {
                 known.saving = saving;
             }
         }
@@ -561,7 +570,7 @@ pub struct Record {
 }
 
 impl Record {
-    fn is_of(&self, us: Affiliation) -> bool {
+    fn is_of(&self, us: ClusterIdentity) -> bool {
         self.cluster == us.cluster.to_string() && self.node == us.node && self.incarnation == us.incarnation
     }
 }

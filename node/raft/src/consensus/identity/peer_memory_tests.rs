@@ -3,7 +3,7 @@ use crate::consensus::identity::peer_progress::DiskProgress;
 use plantao_domain::ClusterId;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const US: Affiliation = Affiliation { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
+const US: ClusterIdentity = ClusterIdentity { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
 
 /// A seeded generator of small random numbers.
 struct Random(u64);
@@ -59,7 +59,7 @@ fn hear(
     connection: Option<&Connection>,
     now: Instant,
 ) -> Result<(), Objection> {
-    memory.hear(2, told, None, connection, now)
+    memory.check_and_remember(2, told, None, connection, now)
 }
 
 fn at(start: Instant, millis: u64) -> Instant {
@@ -103,7 +103,7 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
                 let (_, told) = on_the_way.remove(0);
                 assert_eq!(hear(&memory, &told, None, at(begin, now)), Ok(()), "seed {seed}");
             }
-            let answer = memory.hear(2, &disk.progress(), Some(&asked), None, at(begin, now));
+            let answer = memory.check_and_remember(2, &disk.progress(), Some(&asked), None, at(begin, now));
             assert_eq!(answer, Ok(()), "seed {seed}");
         }
     }
@@ -127,9 +127,9 @@ fn rolled_back_peer_is_refused_in_every_later_start() {
             copy.start(100 + start);
             let refused = hear(&memory, &copy.progress(), None, now);
             let expected = match change {
-                0 => matches!(refused, Err(Objection::OldCopy(Lacks::Start))),
-                1 => matches!(refused, Err(Objection::OldCopy(Lacks::Vote))),
-                _ => matches!(refused, Err(Objection::OldCopy(Lacks::Entries { .. }))),
+                0 => matches!(refused, Err(Objection::OldCopy(LostData::Start))),
+                1 => matches!(refused, Err(Objection::OldCopy(LostData::Vote))),
+                _ => matches!(refused, Err(Objection::OldCopy(LostData::Entries { .. }))),
             };
             assert!(expected, "seed {seed}, start {start}: {refused:?}");
         }
@@ -147,8 +147,8 @@ fn process_restored_with_its_memory_is_refused_from_its_first_response() {
     disk.write(5);
     hear(&memory, &disk.progress(), None, now).unwrap();
     assert_eq!(hear(&memory, &before.progress(), None, now), Ok(()), "a call may have been on its way for long");
-    let refused = memory.hear(2, &before.progress(), Some(&memory.known(2)), None, now);
-    assert!(matches!(refused, Err(Objection::OldCopy(Lacks::Entries { .. }))), "{refused:?}");
+    let refused = memory.check_and_remember(2, &before.progress(), Some(&memory.known(2)), None, now);
+    assert!(matches!(refused, Err(Objection::OldCopy(LostData::Entries { .. }))), "{refused:?}");
     before.write(50);
     assert!(hear(&memory, &before.progress(), None, now).is_err());
     before.start(40);
@@ -206,8 +206,8 @@ fn rolled_back_peer_is_refused_even_if_the_leader_accepts_it() {
     hear(&memory, &disk.progress(), None, begin).unwrap();
     copy.start(13);
     memory.follow(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
-    let answer = memory.hear(2, &copy.progress(), Some(&memory.known(2)), None, at(begin, 300));
-    assert!(matches!(answer, Err(Objection::OldCopy(Lacks::Entries { .. }))), "{answer:?}");
+    let answer = memory.check_and_remember(2, &copy.progress(), Some(&memory.known(2)), None, at(begin, 300));
+    assert!(matches!(answer, Err(Objection::OldCopy(LostData::Entries { .. }))), "{answer:?}");
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
     let (memory, now) = (PeerMemory::new(US), Instant::now());
     let mut disk = disk();
     hear(&memory, &disk.progress(), None, now).unwrap();
-    let lacks = Lacks::Entries { had: 9, has: 3 };
+    let lacks = LostData::Entries { had: 9, has: 3 };
     memory.note_reverted(2, lacks);
     for id in [12, 13] {
         assert_eq!(hear(&memory, &disk.progress(), None, now), Err(Objection::OldCopy(lacks)));
@@ -284,8 +284,8 @@ async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
     restarted.load(&path).unwrap();
     let mut put_back = copy.clone();
     put_back.start(13);
-    assert_eq!(hear(&restarted, &put_back.progress(), None, now), Err(Objection::OldCopy(Lacks::Start)));
-    let recovered = PeerMemory::new(Affiliation { incarnation: 2, ..US });
+    assert_eq!(hear(&restarted, &put_back.progress(), None, now), Err(Objection::OldCopy(LostData::Start)));
+    let recovered = PeerMemory::new(ClusterIdentity { incarnation: 2, ..US });
     recovered.load(&path).unwrap();
     assert_eq!(hear(&recovered, &put_back.progress(), None, now), Ok(()));
 }
@@ -325,7 +325,7 @@ fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
 fn forged_node_ids_cannot_fill_the_memory() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     for node in 2..1_000 {
-        memory.hear(node, &disk().progress(), None, None, at(begin, node)).unwrap();
+        memory.check_and_remember(node, &disk().progress(), None, None, at(begin, node)).unwrap();
     }
     assert_eq!(memory.record().peers.len(), PEERS_MAX);
 }

@@ -55,7 +55,7 @@ pub(in crate::consensus) struct DiskProgress {
 }
 
 /// Returns openraft's progress since the start: the last synced entry, the saved vote, and the last entry that is committed here.
-type Watched = Box<dyn Fn() -> (Option<EntryId>, Option<Ballot>, Option<EntryId>) + Send + Sync>;
+type ProgressReader = Box<dyn Fn() -> (Option<EntryId>, Option<Ballot>, Option<EntryId>) + Send + Sync>;
 
 impl DiskProgress {
     /// Reads the progress at a start. The rows may be ahead of the log, if the process ended right after a snapshot install.
@@ -70,7 +70,7 @@ pub(in crate::consensus) struct OwnProgress {
     log: Log,
     /// The progress that was on disk at the start.
     found: DiskProgress,
-    raft: OnceLock<Watched>,
+    raft: OnceLock<ProgressReader>,
     held: Mutex<Option<EntryId>>,
     /// The last committed entry that is withheld from openraft, because the storage engine is behind.
     withheld: Mutex<Option<EntryId>>,
@@ -83,8 +83,9 @@ impl OwnProgress {
 
     /// Makes `raft` the source of this node's progress.
     pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
-        let (log, vote, committed) =
-            (raft.watch_log_progress(), raft.watch_vote_progress(), raft.watch_commit_progress());
+        let log = raft.watch_log_progress();
+        let vote = raft.watch_vote_progress();
+        let committed = raft.watch_commit_progress();
         let watched = move || {
             let synced = log.get().and_then(|flushed| flushed.last_log_id);
             (synced.as_ref().map(entry_id), vote.get().as_ref().map(ballot), committed.get().as_ref().map(entry_id))

@@ -16,19 +16,19 @@ use std::time::Duration;
 use plantao_proto::peer::v1 as wire;
 use tokio::time::{Instant, timeout};
 
-use super::chains::Chains;
+use super::chains::DigestComparer;
 use super::log_conflict::{contradicts, entry_at};
 use super::peer_memory::{Connection, Objection, PeerHistory, PeerMemory, PeersFile, Refused};
 use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
 use super::suspension::{PeerVerdict, Suspension, Suspensions};
-use crate::consensus::adapter::convert::{self, Affiliation};
+use crate::consensus::adapter::convert::{self, ClusterIdentity};
 use crate::consensus::adapter::state_machine::StateMachine;
 use crate::consensus::adapter::types::Raft;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_store::storage::fs::{DataDir, FsError};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::log::Log;
-use plantao_node_store::storage::starts::{Lacks, Starts};
+use plantao_node_store::storage::starts::{LostData, Starts};
 use plantao_node_store::storage::state;
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
@@ -56,7 +56,7 @@ struct Inner {
 
 /// One recorded start of this node, and what the node has heard since. Raft may restart within it to rebuild the rows;
 /// peers do not see that as a new start.
-pub struct Begun {
+pub struct StartState {
     starts: Option<(u64, Vec<u32>)>,
     address: String,
     peers: PeerMemory,
@@ -79,8 +79,8 @@ pub(in crate::consensus) struct RequestBaseline {
 }
 
 /// One Hello to one peer: what this node sends, and the baseline for the response.
-pub(in crate::consensus) struct Greeting {
-    asked: RequestBaseline,
+pub(in crate::consensus) struct HelloExchange {
+    baseline: RequestBaseline,
     sent: Instant,
     held: Option<EntryId>,
     pub(in crate::consensus) standing: Option<wire::Standing>,
@@ -116,23 +116,24 @@ impl RollbackDetector {
         entropy: &dyn Entropy,
     ) -> Result<Self, FsError> {
         let starts = Starts::begin(&data.starts(), identity, u32::from_be_bytes(random(entropy)))?;
-        let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let us =
+            ClusterIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let peers = PeerMemory::new(us);
         let file = peers.load(&data.peers())?;
-        let told = (starts.count(), starts.ids().to_vec());
-        let begun = Begun {
-            starts: Some(told),
+        let report = (starts.count(), starts.ids().to_vec());
+        let start_state = StartState {
+            starts: Some(report),
             address: address.to_owned(),
             peers,
             file: Some(file),
             suspensions: Suspensions::new(Some(starts)),
         };
-        Ok(Self::go_on(begun, log, applied))
+        Ok(Self::resume(start_state, log, applied))
     }
 
     /// Resumes after Raft restarts inside the same process. Peers do not see a new start.
-    pub fn go_on(begun: Begun, log: &Log, applied: Option<state::EntryId>) -> Self {
-        let Begun { starts, address, peers, file, suspensions } = begun;
+    pub fn resume(start_state: StartState, log: &Log, applied: Option<state::EntryId>) -> Self {
+        let StartState { starts, address, peers, file, suspensions } = start_state;
         let progress = OwnProgress::new(
             log.clone(),
             DiskProgress::found(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
@@ -150,10 +151,10 @@ impl RollbackDetector {
         }))
     }
 
-    /// Returns the state of this start, for [`Self::go_on`]. The value keeps neither Raft nor the log alive.
-    pub fn begun(&self) -> Begun {
+    /// Returns the state of this start, for [`Self::resume`]. The value keeps neither Raft nor the log alive.
+    pub fn start_state(&self) -> StartState {
         let Inner { starts, address, peers, file, suspensions, .. } = &*self.0;
-        Begun {
+        StartState {
             starts: starts.clone(),
             address: address.clone(),
             peers: peers.clone(),
@@ -164,7 +165,7 @@ impl RollbackDetector {
 
     /// Creates a detector that reports no progress to peers and saves nothing, for tests.
     #[cfg(test)]
-    pub fn untold(us: Affiliation, log: impl Into<Log>) -> Self {
+    pub fn disabled(us: ClusterIdentity, log: impl Into<Log>) -> Self {
         Self(Arc::new(Inner {
             starts: None,
             address: String::new(),
@@ -179,7 +180,7 @@ impl RollbackDetector {
     }
 
     /// Keeps saving the peers' progress to disk, for as long as the node runs.
-    pub async fn keep_peers(self) {
+    pub async fn keep_saving_peers(self) {
         match self.0.file.clone() {
             Some(file) => self.0.peers.clone().keep(file).await,
             None => std::future::pending().await,
@@ -230,22 +231,22 @@ impl RollbackDetector {
 
     /// # Errors
     /// This node is suspended.
-    pub(in crate::consensus) fn takes_part(&self) -> Result<(), Suspended> {
+    pub(in crate::consensus) fn check_not_suspended(&self) -> Result<(), Suspended> {
         if self.suspension().is_some() { Err(Suspended) } else { Ok(()) }
     }
 
     /// Returns the progress report that this node attaches to every Raft request and response.
-    pub(in crate::consensus) fn standing(&self) -> Option<wire::Standing> {
+    pub(in crate::consensus) fn progress_report(&self) -> Option<wire::Standing> {
         self.encode_progress(false, "")
     }
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
-    pub(crate) fn introduction(&self, is_led: bool) -> Option<wire::Standing> {
-        self.encode_progress(is_led, &self.0.address)
+    pub(crate) fn hello_report(&self, hears_leader: bool) -> Option<wire::Standing> {
+        self.encode_progress(hears_leader, &self.0.address)
     }
 
     /// Returns the start of each node that this node accepts, its own included. A leader sends this list in its Hello responses.
-    pub(crate) fn works_with(&self) -> Vec<wire::NodeStart> {
+    pub(crate) fn accepted_starts(&self) -> Vec<wire::NodeStart> {
         let peers = &self.0.peers;
         let own = self.start().map(|(starts, start_id)| NodeStart { node: peers.node(), starts, start_id });
         peers.connected(Instant::now()).into_iter().chain(own).map(convert::wire_start).collect()
@@ -259,10 +260,11 @@ impl RollbackDetector {
 
     fn encode_progress(&self, led: bool, address: &str) -> Option<wire::Standing> {
         let (starts, start_ids) = self.0.starts.clone()?;
-        let (suspended, disputed) = (self.suspension().is_some(), self.0.suspensions.is_disputed(Instant::now()));
+        let suspended = self.suspension().is_some();
+        let disputed = self.0.suspensions.is_disputed(Instant::now());
         let progress = self.0.progress.now();
         let peer_address = address.to_owned();
-        Some(convert::wire_standing(PeerProgress {
+        Some(convert::wire_peer_progress(PeerProgress {
             starts,
             start_ids,
             progress,
@@ -277,13 +279,13 @@ impl RollbackDetector {
     ///
     /// # Errors
     /// The caller is a rolled-back node or a clone.
-    pub(in crate::consensus) fn admit_call(&self, from: u64, told: Option<wire::Standing>) -> Result<(), Objection> {
-        let Some(told) = told.map(convert::standing) else { return Ok(()) };
-        self.0.peers.hear(from, &told, None, None, Instant::now())
+    pub(in crate::consensus) fn admit_call(&self, from: u64, report: Option<wire::Standing>) -> Result<(), Objection> {
+        let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
+        self.0.peers.check_and_remember(from, &report, None, None, Instant::now())
     }
 
     /// Captures what this node knows of `node`, before it sends a request under `vote`.
-    pub(in crate::consensus) fn before_asking(&self, node: u64, vote: Option<Ballot>) -> RequestBaseline {
+    pub(in crate::consensus) fn request_baseline(&self, node: u64, vote: Option<Ballot>) -> RequestBaseline {
         RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
     }
 
@@ -293,41 +295,53 @@ impl RollbackDetector {
     /// The responder is a rolled-back node or a clone.
     pub(in crate::consensus) fn admit_answer(
         &self,
-        asked: &RequestBaseline,
-        told: Option<wire::Standing>,
+        baseline: &RequestBaseline,
+        report: Option<wire::Standing>,
     ) -> Result<(), Objection> {
-        let Some(told) = told.map(convert::standing) else { return Ok(()) };
-        self.0.peers.hear(asked.node, &told, Some(&asked.known), None, Instant::now())
+        let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
+        self.0.peers.check_and_remember(baseline.node, &report, Some(&baseline.known), None, Instant::now())
     }
 
-    /// Prepares a Hello to `node`. `is_led` says whether this node hears a leader.
-    pub(in crate::consensus) fn greet(&self, node: u64, is_led: bool) -> Greeting {
-        let standing = self.introduction(is_led);
+    /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
+    pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
+        let standing = self.hello_report(hears_leader);
         let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
         let objection = self.0.peers.objection(node, Instant::now()).filter(|_| {
             let forked = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
-            self.takes_part().is_ok() && (is_led || !forked)
+            self.check_not_suspended().is_ok() && (hears_leader || !forked)
         });
         let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
-        Greeting { asked: self.before_asking(node, None), sent: Instant::now(), held, standing, objection, chain: None }
+        HelloExchange {
+            baseline: self.request_baseline(node, None),
+            sent: Instant::now(),
+            held,
+            standing,
+            objection,
+            chain: None,
+        }
     }
 
-    /// As [`Self::greet`], and adds an audit digest to compare. A permanently suspended node sends none, since no verdict could
+    /// As [`Self::prepare_hello`], and adds an audit digest to compare. A permanently suspended node sends none, since no verdict could
     /// change its state.
-    pub(in crate::consensus) async fn greet_with(&self, chains: &Chains, node: u64, is_led: bool) -> Greeting {
-        let chain = if self.0.suspensions.is_for_good() { None } else { chains.question(node).await };
-        Greeting { chain, ..self.greet(node, is_led) }
+    pub(in crate::consensus) async fn prepare_hello_with_digest(
+        &self,
+        chains: &DigestComparer,
+        node: u64,
+        hears_leader: bool,
+    ) -> HelloExchange {
+        let chain = if self.0.suspensions.is_permanent() { None } else { chains.next_digest_to_send(node).await };
+        HelloExchange { chain, ..self.prepare_hello(node, hears_leader) }
     }
 
     /// Suspends this node if the answer says that a majority has another chain.
     pub(in crate::consensus) async fn compare(
         &self,
-        chains: &Chains,
-        greeting: &Greeting,
+        chains: &DigestComparer,
+        exchange: &HelloExchange,
         answer: &wire::HelloResponse,
     ) {
-        if greeting.chain.as_ref().is_some_and(|link| chains.is_outvoted(greeting.asked.node, link.index, answer)) {
-            self.outvoted().await;
+        if exchange.chain.as_ref().is_some_and(|link| chains.is_outvoted(exchange.baseline.node, link.index, answer)) {
+            self.suspend_as_outvoted().await;
         }
     }
 
@@ -335,46 +349,49 @@ impl RollbackDetector {
     pub(crate) async fn on_hello(
         &self,
         from: u64,
-        told: Option<wire::Standing>,
+        report: Option<wire::Standing>,
         theirs: Option<wire::Objection>,
         connection: &Connection,
-        is_led: bool,
+        hears_leader: bool,
     ) -> Option<wire::Objection> {
-        let told = self.heard(told?, is_led);
-        self.note_led(&told);
+        let report = self.decode_report(report?, hears_leader);
+        self.note_leader_report(&report);
         if theirs.is_some() {
-            self.objected(from, theirs, &told, is_led).await;
+            self.on_objection(from, theirs, &report, hears_leader).await;
         }
         // A suspended node objects to no peer. A node without a leader does not object to a peer with conflicting commits either:
         // a majority may have continued without this node, and this node's memory must not stop that majority.
-        if self.takes_part().is_err() || (!is_led && self.is_forked(from, &told, None).await) {
+        if self.check_not_suspended().is_err() || (!hears_leader && self.is_forked(from, &report, None).await) {
             return None;
         }
-        let objection = self.0.peers.hear(from, &told, None, Some(connection), Instant::now()).err()?;
-        Some(convert::wire_objection(told.start_id(), objection))
+        let objection = self.0.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
+        Some(convert::wire_objection(report.start_id(), objection))
     }
 
     /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
-    fn heard(&self, told: wire::Standing, is_led: bool) -> PeerProgress {
-        let told = convert::standing(told);
-        let leads = is_led && self.0.progress.now().vote.is_some_and(|vote| vote.node == self.0.peers.node());
-        PeerProgress { suspended: told.suspended && !(told.disputed && leads), ..told }
+    fn decode_report(&self, report: wire::Standing, hears_leader: bool) -> PeerProgress {
+        let report = convert::decode_peer_progress(report);
+        let leads = hears_leader && self.0.progress.now().vote.is_some_and(|vote| vote.node == self.0.peers.node());
+        PeerProgress { suspended: report.suspended && !(report.disputed && leads), ..report }
     }
 
-    fn note_led(&self, told: &PeerProgress) {
-        if told.led && !told.suspended {
+    fn note_leader_report(&self, report: &PeerProgress) {
+        if report.led && !report.suspended {
             *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
     }
 
     /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
-    pub fn is_led_elsewhere(&self) -> bool {
+    pub fn peer_reports_leader(&self) -> bool {
         let led = *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner);
         led.is_some_and(|led| led.elapsed() <= LEADER_REPORT_TTL)
     }
 
     /// Returns the entry that is committed here at the index of the caller's last committed entry.
-    pub(crate) async fn in_place(&self, caller: Option<&wire::Standing>) -> Option<wire::EntryId> {
+    pub(crate) async fn committed_entry_at_caller_index(
+        &self,
+        caller: Option<&wire::Standing>,
+    ) -> Option<wire::EntryId> {
         let held = caller?.held.as_ref()?;
         // An uncommitted entry may still be replaced, so it proves no conflict.
         let ours = self.0.progress.now().held.filter(|ours| held.index <= ours.index)?;
@@ -382,37 +399,40 @@ impl RollbackDetector {
     }
 
     /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
-    pub(in crate::consensus) async fn answered(
+    pub(in crate::consensus) async fn on_hello_response(
         &self,
-        greeting: Greeting,
+        exchange: HelloExchange,
         answer: &mut wire::HelloResponse,
-        is_led: bool,
+        hears_leader: bool,
     ) {
-        let (by, now) = (greeting.asked.node, Instant::now());
-        let Some(told) = answer.standing.take().map(|told| self.heard(told, is_led)) else { return };
-        self.note_led(&told);
-        let works_with = self.starts_accepted_by_leader(by, &told, std::mem::take(&mut answer.works_with), now);
-        self.objected(by, answer.objection.take(), &told, is_led).await;
-        if self.0.suspensions.is_for_good() {
+        let by = exchange.baseline.node;
+        let now = Instant::now();
+        let Some(report) = answer.standing.take().map(|report| self.decode_report(report, hears_leader)) else {
+            return;
+        };
+        self.note_leader_report(&report);
+        let works_with = self.starts_accepted_by_leader(by, &report, std::mem::take(&mut answer.works_with), now);
+        self.on_objection(by, answer.objection.take(), &report, hears_leader).await;
+        if self.0.suspensions.is_permanent() {
             return;
         }
         let in_place = answer.in_place.take().map(convert::stored_id);
-        let here = greeting.held.zip(in_place).filter(|(held, theirs)| held.index == theirs.index);
+        let here = exchange.held.zip(in_place).filter(|(held, theirs)| held.index == theirs.index);
         // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
-        if self.is_forked(by, &told, here).await {
-            if told.led && !is_led {
-                self.outvoted().await;
+        if self.is_forked(by, &report, here).await {
+            if report.led && !hears_leader {
+                self.suspend_as_outvoted().await;
             }
             return;
         }
-        if self.takes_part().is_err() {
+        if self.check_not_suspended().is_err() {
             return;
         }
-        self.0.peers.follow(&works_with, greeting.sent, now);
-        let heard = self.0.peers.hear(by, &told, Some(&greeting.asked.known), None, now);
+        self.0.peers.follow(&works_with, exchange.sent, now);
+        let heard = self.0.peers.check_and_remember(by, &report, Some(&exchange.baseline.known), None, now);
         let has_all = here.is_some_and(|(held, theirs)| held == theirs);
-        if heard.is_err() && told.led && !is_led && has_all && !told.suspended {
-            self.0.peers.accept(by, &told, now);
+        if heard.is_err() && report.led && !hears_leader && has_all && !report.suspended {
+            self.0.peers.accept(by, &report, now);
         }
     }
 
@@ -421,11 +441,11 @@ impl RollbackDetector {
     fn starts_accepted_by_leader(
         &self,
         by: u64,
-        told: &PeerProgress,
+        report: &PeerProgress,
         starts: Vec<wire::NodeStart>,
         now: Instant,
     ) -> Vec<NodeStart> {
-        let leader = told.progress.vote.filter(|vote| vote.node == by && !told.suspended && !starts.is_empty());
+        let leader = report.progress.vote.filter(|vote| vote.node == by && !report.suspended && !starts.is_empty());
         let Some(leader) = leader.filter(|leader| Some(*leader) >= self.0.progress.now().vote) else {
             return Vec::new();
         };
@@ -433,14 +453,14 @@ impl RollbackDetector {
         let is_ours = |start: &NodeStart| {
             start.node == self.0.peers.node() && Some((start.starts, start.start_id)) == self.start()
         };
-        self.0.suspensions.led_by(leader, starts.iter().any(is_ours), now);
+        self.0.suspensions.note_leader_verdict(leader, starts.iter().any(is_ours), now);
         starts
     }
 
     /// Whether the log of `node` has diverged from this node's. `here` has both nodes' committed entries at one index.
-    async fn is_forked(&self, node: u64, told: &PeerProgress, here: Option<(EntryId, EntryId)>) -> bool {
+    async fn is_forked(&self, node: u64, report: &PeerProgress, here: Option<(EntryId, EntryId)>) -> bool {
         let forked = here.is_some_and(|(ours, theirs)| ours != theirs)
-            || self.contradicts(self.committed(), told.progress.held.into_iter()).await;
+            || self.contradicts(self.committed(), report.progress.held.into_iter()).await;
         let mut known = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner);
         match (forked, here) {
             (true, _) => drop(known.insert(node)),
@@ -453,15 +473,15 @@ impl RollbackDetector {
 
     /// Records the objection of node `by` to this node, or its absence. While this node hears a leader, it ignores objections
     /// from peers that hear none.
-    async fn objected(&self, by: u64, objection: Option<wire::Objection>, told: &PeerProgress, led_here: bool) {
+    async fn on_objection(&self, by: u64, objection: Option<wire::Objection>, report: &PeerProgress, led_here: bool) {
         let ours = self.start().map(|(_, start_id)| start_id);
         // An objection to an earlier start of this node is out of date.
-        let objection = objection.filter(|objection| Some(objection.start_id) == ours && (told.led || !led_here));
+        let objection = objection.filter(|objection| Some(objection.start_id) == ours && (report.led || !led_here));
         let objection = objection.and_then(convert::objection);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspensions = self.0.suspensions.clone();
-        let said = PeerVerdict { by, objection, vote: told.progress.vote, led: told.led };
-        let note = move || suspensions.answered(said, Instant::now());
+        let verdict = PeerVerdict { by, objection, vote: report.progress.vote, led: report.led };
+        let note = move || suspensions.note_peer_verdict(verdict, Instant::now());
         // Only a certain objection is written to disk, so only that case can block.
         let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
         if let Err(error) = noted {
@@ -489,7 +509,7 @@ impl RollbackDetector {
     }
 
     /// Suspends this node permanently, because a majority has other entries than those committed here.
-    pub(in crate::consensus) async fn outvoted(&self) {
+    pub(in crate::consensus) async fn suspend_as_outvoted(&self) {
         let suspensions = self.0.suspensions.clone();
         let noted = plantao_node_base::work::blocking(move || suspensions.outvoted()).await.unwrap_or(Ok(()));
         if let Err(error) = noted {
@@ -516,20 +536,20 @@ impl RollbackDetector {
     /// The follower has acknowledged the entry to this leader.
     pub(in crate::consensus) fn check_denial(
         &self,
-        asked: &RequestBaseline,
+        baseline: &RequestBaseline,
         vote: Ballot,
         previous: Option<EntryId>,
     ) -> Result<(), Reverted> {
         let index = previous.map_or(0, |previous| previous.index);
-        let Some(last) = self.acknowledged(asked.node, Some(vote)).filter(|last| index <= last.index) else {
+        let Some(last) = self.acknowledged(baseline.node, Some(vote)).filter(|last| index <= last.index) else {
             return Ok(());
         };
         // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.
-        if let Some(had) = asked.acknowledged.filter(|had| index <= had.index) {
-            let lacks = Lacks::Entries { had: had.index, has: index.saturating_sub(1) };
-            self.0.peers.note_reverted(asked.node, lacks);
+        if let Some(had) = baseline.acknowledged.filter(|had| index <= had.index) {
+            let lacks = LostData::Entries { had: had.index, has: index.saturating_sub(1) };
+            self.0.peers.note_reverted(baseline.node, lacks);
         }
-        Err(Reverted { node: asked.node, index: last.index })
+        Err(Reverted { node: baseline.node, index: last.index })
     }
 }
 

@@ -1,12 +1,12 @@
 use super::*;
 use bytes::Bytes;
 use plantao_domain::{ClusterId, NodeId};
-use plantao_node_store::storage::starts::OldCopy;
+use plantao_node_store::storage::starts::RollbackEvidence;
 use plantao_node_store::storage::wal::{LogEntry, testing};
 use std::path::Path;
 
-fn us(node: u64) -> Affiliation {
-    Affiliation { cluster: ClusterId::from_bytes([5; 16]), incarnation: 1, node }
+fn us(node: u64) -> ClusterIdentity {
+    ClusterIdentity { cluster: ClusterId::from_bytes([5; 16]), incarnation: 1, node }
 }
 
 fn id(term: u64, node: u64, index: u64) -> EntryId {
@@ -48,10 +48,10 @@ fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskPro
     let data = DataDir::new(directory.join(format!("node-{node}")));
     std::fs::create_dir_all(data.root()).unwrap();
     let address = format!("node-{node}:7402");
-    let Ok(recognition) = RollbackDetector::open(&data, &identity, &address, log, None, &Same(start_id)) else {
+    let Ok(rollback_detector) = RollbackDetector::open(&data, &identity, &address, log, None, &Same(start_id)) else {
         panic!()
     };
-    let mut inner = Arc::into_inner(recognition.0).unwrap();
+    let mut inner = Arc::into_inner(rollback_detector.0).unwrap();
     inner.progress = OwnProgress::new(log.clone(), progress);
     RollbackDetector(Arc::new(inner))
 }
@@ -76,21 +76,21 @@ async fn hello(asker: Machine<'_>, asked: Machine<'_>) {
 /// Exchanges one Hello over `connection`. A node acts as the leader if it hears a leader and has voted for itself.
 async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<'_>) {
     let ((asker, from, is_led_here), (asked, to, is_led_there)) = (asker, asked);
-    let greeting = asker.greet(to, is_led_here);
-    let (standing, objection) = (greeting.standing.clone(), greeting.objection.clone());
-    let in_place = asked.in_place(standing.as_ref()).await;
+    let exchange = asker.prepare_hello(to, is_led_here);
+    let (standing, objection) = (exchange.standing.clone(), exchange.objection.clone());
+    let in_place = asked.committed_entry_at_caller_index(standing.as_ref()).await;
     let objection = asked.on_hello(from, standing, objection, connection, is_led_there).await;
-    let standing = asked.introduction(is_led_there);
+    let standing = asked.hello_report(is_led_there);
     let vote = standing.as_ref().and_then(|standing| standing.vote);
     let leads = is_led_there && vote.is_some_and(|vote| vote.node_id == to);
-    let works_with = if leads { asked.works_with() } else { Vec::new() };
+    let works_with = if leads { asked.accepted_starts() } else { Vec::new() };
     let mut answer = wire::HelloResponse { standing, objection, in_place, works_with, ..Default::default() };
-    asker.answered(greeting, &mut answer, is_led_here).await;
+    asker.on_hello_response(exchange, &mut answer, is_led_here).await;
 }
 
-fn denied(recognition: &RollbackDetector, asked: &RequestBaseline, term: u64, index: u64) -> bool {
+fn denied(rollback_detector: &RollbackDetector, asked: &RequestBaseline, term: u64, index: u64) -> bool {
     let vote = Ballot { term, node: 1, committed: true };
-    recognition.check_denial(asked, vote, Some(id(term, 1, index))).is_err()
+    rollback_detector.check_denial(asked, vote, Some(id(term, 1, index))).is_err()
 }
 
 #[tokio::test]
@@ -101,23 +101,23 @@ async fn denial_of_an_entry_acknowledged_in_the_same_term_never_reaches_openraft
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
     let ballot = |term| Ballot { term, node: 1, committed: true };
-    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
 
-    let before = centro.before_asking(2, Some(ballot(3)));
+    let before = centro.request_baseline(2, Some(ballot(3)));
     centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 20)));
     centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 15)));
     assert!(denied(&centro, &before, 3, 20), "openraft knows the acknowledgement by now");
     assert_eq!(
-        centro.admit_call(2, jardins.standing()),
+        centro.admit_call(2, jardins.progress_report()),
         Ok(()),
         "which came after the question: the follower lost nothing"
     );
     assert!(!denied(&centro, &before, 3, 21));
-    assert!(!denied(&centro, &centro.before_asking(3, Some(ballot(3))), 3, 20));
-    assert!(!denied(&centro, &centro.before_asking(2, Some(ballot(4))), 4, 20), "another lead asks anew");
+    assert!(!denied(&centro, &centro.request_baseline(3, Some(ballot(3))), 3, 20));
+    assert!(!denied(&centro, &centro.request_baseline(2, Some(ballot(4))), 4, 20), "another lead asks anew");
 
-    assert!(denied(&centro, &centro.before_asking(2, Some(ballot(3))), 3, 20));
-    assert!(centro.admit_call(2, jardins.standing()).is_err(), "it had it when it was asked");
+    assert!(denied(&centro, &centro.request_baseline(2, Some(ballot(3))), 3, 20));
+    assert!(centro.admit_call(2, jardins.progress_report()).is_err(), "it had it when it was asked");
 }
 
 #[tokio::test]
@@ -135,23 +135,23 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let old = tempfile::tempdir().unwrap();
     let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
     let copy = start(directory.path(), 2, 3, &log, before);
-    let objection = centro.on_hello(2, copy.introduction(false), None, &connection(), true).await;
+    let objection = centro.on_hello(2, copy.hello_report(false), None, &connection(), true).await;
     assert!(objection.is_some());
-    assert!(centro.admit_call(2, copy.standing()).is_err());
+    assert!(centro.admit_call(2, copy.progress_report()).is_err());
     let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
-    assert_eq!(copy.on_hello(1, centro.introduction(true), out_of_date, &connection(), false).await, None);
-    assert_eq!(copy.takes_part(), Ok(()), "told to the start before this one");
+    assert_eq!(copy.on_hello(1, centro.hello_report(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(copy.check_not_suspended(), Ok(()), "told to the start before this one");
     hello((&copy, 2, false), (&centro, 1, true)).await;
-    assert_eq!(copy.takes_part(), Err(Suspended));
+    assert_eq!(copy.check_not_suspended(), Err(Suspended));
 
     // The first response shows what the copy lacks, and the second Hello carries the objection.
     hello((&centro, 1, true), (&copy, 2, false)).await;
     hello((&centro, 1, true), (&copy, 2, false)).await;
     let restarted = start(directory.path(), 2, 4, &log, before);
-    let lacks = Lacks::Entries { had: 12, has: 9 };
-    assert_eq!(restarted.suspension(), Some(Suspension::OldCopy(OldCopy { lacks, told_by: 1 })));
+    let lacks = LostData::Entries { had: 12, has: 9 };
+    assert_eq!(restarted.suspension(), Some(Suspension::OldCopy(RollbackEvidence { lacks, told_by: 1 })));
     assert_eq!(
-        restarted.on_hello(1, centro.introduction(true), None, &connection(), true).await,
+        restarted.on_hello(1, centro.hello_report(true), None, &connection(), true).await,
         None,
         "it has no say"
     );
@@ -169,7 +169,7 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
 
     let centro = start(directory.path(), 1, 1, &log, here);
     let jardins = start(directory.path(), 2, 2, &log, here);
-    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = start(directory.path(), 2, 3, &theirs, there);
     // For a moment the other side has no leader.
@@ -181,9 +181,9 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
     let restarted = start(directory.path(), 1, 4, &log, here);
-    let start_id = restarted.introduction(false).unwrap().start_ids[0];
-    let objection = convert::wire_objection(start_id, Objection::OldCopy(Lacks::Vote));
-    assert_eq!(restarted.on_hello(2, old.introduction(true), Some(objection), &connection(), false).await, None);
+    let start_id = restarted.hello_report(false).unwrap().start_ids[0];
+    let objection = convert::wire_objection(start_id, Objection::OldCopy(LostData::Vote));
+    assert_eq!(restarted.on_hello(2, old.hello_report(true), Some(objection), &connection(), false).await, None);
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
 }
 
@@ -207,15 +207,15 @@ async fn node_that_heard_the_clone_first_adopts_the_leaders_choice_of_the_origin
     let open = open_connection();
     hello_over(&open, jardins, centro).await;
     hello_over(&open, (&clone, 2, false), cofre).await;
-    assert!(cofre.0.admit_call(2, jardins.0.standing()).is_err(), "the clone is the connected one here");
+    assert!(cofre.0.admit_call(2, jardins.0.progress_report()).is_err(), "the clone is the connected one here");
     hello_over(&open, jardins, cofre).await;
     assert_eq!(jardins.0.suspension(), None, "the leader works with it, whatever a follower heard first");
 
     hello_over(&open, cofre, centro).await;
-    assert_eq!(cofre.0.admit_call(2, jardins.0.standing()), Ok(()));
-    assert!(matches!(cofre.0.admit_call(2, clone.standing()), Err(Objection::Twice { .. })));
+    assert_eq!(cofre.0.admit_call(2, jardins.0.progress_report()), Ok(()));
+    assert!(matches!(cofre.0.admit_call(2, clone.progress_report()), Err(Objection::Twice { .. })));
     hello_over(&open, (&clone, 2, false), cofre).await;
-    assert_eq!((jardins.0.takes_part(), clone.takes_part()), (Ok(()), Err(Suspended)));
+    assert_eq!((jardins.0.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(Suspended)));
 }
 
 /// `cofre` reaches `jardins`, but not the leader. The clone reaches only `cofre`, and those two would be a majority.
@@ -225,10 +225,10 @@ async fn node_without_a_leader_accepts_the_server_that_hears_a_leader() {
     let ([_, jardins, cofre], clone) = network(directory.path()).await;
     let open = open_connection();
     hello_over(&open, (&clone, 2, false), (&cofre, 3, false)).await;
-    assert_eq!(cofre.admit_call(2, clone.standing()), Ok(()), "nothing speaks against it yet");
+    assert_eq!(cofre.admit_call(2, clone.progress_report()), Ok(()), "nothing speaks against it yet");
     hello_over(&open, (&cofre, 3, false), (&jardins, 2, true)).await;
-    assert_eq!(cofre.admit_call(2, jardins.standing()), Ok(()));
-    assert!(matches!(cofre.admit_call(2, clone.standing()), Err(Objection::Twice { .. })));
+    assert_eq!(cofre.admit_call(2, jardins.progress_report()), Ok(()));
+    assert!(matches!(cofre.admit_call(2, clone.progress_report()), Err(Objection::Twice { .. })));
 }
 
 /// After a power cut `centro` hears `jardins` first, and `cofre` the clone.
@@ -242,7 +242,7 @@ async fn original_and_clone_are_both_suspended_until_the_leader_accepts_one() {
     hello_over(&open, twin, (&cofre, 3, false)).await;
     hello_over(&open, original, (&cofre, 3, false)).await;
     hello_over(&open, twin, (&centro, 1, false)).await;
-    assert_eq!((jardins.takes_part(), clone.takes_part()), (Err(Suspended), Err(Suspended)));
+    assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Err(Suspended), Err(Suspended)));
 
     // The other two elect `centro`.
     for machine in [original, twin, (&cofre, 3, true)] {
@@ -251,7 +251,7 @@ async fn original_and_clone_are_both_suspended_until_the_leader_accepts_one() {
     for machine in [original, twin] {
         hello_over(&open, machine, (&cofre, 3, true)).await;
     }
-    assert_eq!((jardins.takes_part(), clone.takes_part()), (Ok(()), Err(Suspended)));
+    assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(Suspended)));
 }
 
 #[tokio::test]
@@ -264,8 +264,10 @@ async fn clone_heard_first_by_the_leader_stays_and_the_original_is_not_marked_ro
     hello_over(&open, (&jardins, 2, false), (&centro, 1, true)).await;
     hello_over(&open, (&cofre, 3, true), (&centro, 1, true)).await;
     hello_over(&open, (&clone, 2, true), (&cofre, 3, true)).await;
-    assert_eq!((jardins.takes_part(), clone.takes_part()), (Err(Suspended), Ok(())));
-    assert!(cofre.admit_call(2, jardins.standing()).is_err() && cofre.admit_call(2, clone.standing()).is_ok());
+    assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Err(Suspended), Ok(())));
+    assert!(
+        cofre.admit_call(2, jardins.progress_report()).is_err() && cofre.admit_call(2, clone.progress_report()).is_ok()
+    );
     let log = jardins.0.progress.log().clone();
     let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.now());
     assert_eq!(restarted.suspension(), None, "it has all that was acknowledged");
@@ -279,7 +281,7 @@ async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
     hello((&clone, 2, false), (&cofre, 3, false)).await;
     hello((&jardins, 2, false), (&cofre, 3, false)).await;
     hello((&cofre, 3, false), (&jardins, 2, false)).await;
-    let lacks = OldCopy { lacks: Lacks::Start, told_by: 3 };
+    let lacks = RollbackEvidence { lacks: LostData::Start, told_by: 3 };
     assert_eq!(
         jardins.suspension(),
         Some(Suspension::OldCopy(lacks)),
@@ -307,9 +309,9 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
     centro
         .0
         .suspensions
-        .answered(PeerVerdict { by: 3, objection: twice, vote: None, led: true }, Instant::now())
+        .note_peer_verdict(PeerVerdict { by: 3, objection: twice, vote: None, led: true }, Instant::now())
         .unwrap();
-    assert_eq!(centro.takes_part(), Err(Suspended));
+    assert_eq!(centro.check_not_suspended(), Err(Suspended));
     hello((&centro, 1, false), (&jardins, 2, true)).await;
     assert_eq!(centro.suspension(), Some(Suspension::Outvoted));
 }
@@ -322,13 +324,13 @@ async fn rolled_back_node_that_caught_up_with_a_majority_is_accepted_by_a_return
     let here = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, here);
     let jardins = start(directory.path(), 2, 2, &log, here);
-    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let copy = start(directory.path(), 2, 3, &log, here);
-    assert!(centro.admit_call(2, copy.standing()).is_err());
+    assert!(centro.admit_call(2, copy.progress_report()).is_err());
     hello((&centro, 1, false), (&copy, 2, true)).await;
     assert_eq!((centro.suspension(), copy.suspension()), (None, None));
-    assert_eq!(centro.admit_call(2, copy.standing()), Ok(()));
+    assert_eq!(centro.admit_call(2, copy.progress_report()), Ok(()));
 }
 
 /// No background task writes the file in this test, as if `cofre` were killed right after its response.
@@ -356,7 +358,7 @@ async fn confirmed_start_exposes_a_rollback_after_the_peer_was_killed() {
     let cofre = start(directory.path(), 3, 4, &log, progress);
     std::fs::write(&starts, copy).unwrap();
     let old = start(directory.path(), 2, 5, &log, progress);
-    assert_eq!(cofre.admit_call(2, old.standing()), Err(Objection::OldCopy(Lacks::Start)));
+    assert_eq!(cofre.admit_call(2, old.progress_report()), Err(Objection::OldCopy(LostData::Start)));
 }
 
 #[tokio::test]
@@ -367,8 +369,8 @@ async fn reopening_the_log_does_not_count_as_a_new_start() {
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
     hello((&jardins, 2, false), (&centro, 1, true)).await;
-    let again = RollbackDetector::go_on(jardins.begun(), &log, None);
-    let start = |of: &RollbackDetector| of.standing().map(|told| (told.starts, told.start_ids));
+    let again = RollbackDetector::resume(jardins.start_state(), &log, None);
+    let start = |of: &RollbackDetector| of.progress_report().map(|told| (told.starts, told.start_ids));
     assert_eq!(start(&again), start(&jardins));
-    assert_eq!(centro.admit_call(2, again.standing()), Ok(()));
+    assert_eq!(centro.admit_call(2, again.progress_report()), Ok(()));
 }

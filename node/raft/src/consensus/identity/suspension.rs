@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::peer_memory::Objection;
 use plantao_node_store::storage::fs::FsError;
-use plantao_node_store::storage::starts::{OldCopy, Starts};
+use plantao_node_store::storage::starts::{RollbackEvidence, Starts};
 use plantao_node_store::storage::wal::Ballot;
 
 /// A peer's report of a clone expires after this long unless the peer repeats it. So does the leader's acceptance of this start.
@@ -30,7 +30,7 @@ const CLONE_CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Suspension {
     /// This node's data directory was rolled back. The suspension is permanent if the node lacks entries or a vote.
-    OldCopy(OldCopy),
+    OldCopy(RollbackEvidence),
     /// Another server runs under this node's id.
     Twice {
         /// The other server's address, as reported by a peer that hears both servers.
@@ -57,7 +57,7 @@ pub(in crate::consensus) struct Suspensions(Arc<Mutex<State>>);
 struct State {
     /// `None` for a node without its own data directory, as in tests.
     starts: Option<Starts>,
-    lasting: Option<Suspension>,
+    permanent: Option<Suspension>,
     /// The open disputes, by objecting peer.
     disputes: BTreeMap<u64, Dispute>,
     /// The vote of the leader that accepts this start, and when the leader last said so.
@@ -74,14 +74,14 @@ struct Dispute {
     last: Instant,
 }
 
-fn is_young(at: Instant, now: Instant) -> bool {
+fn is_recent(at: Instant, now: Instant) -> bool {
     now.saturating_duration_since(at) <= VERDICT_TTL
 }
 
 impl Dispute {
-    fn holds(&self, now: Instant) -> bool {
+    fn is_active(&self, now: Instant) -> bool {
         // A claim of a rollback never expires, because the silent peer may be the only node that knew the later start.
-        matches!(self.suspension, Suspension::OldCopy(_)) || is_young(self.last, now)
+        matches!(self.suspension, Suspension::OldCopy(_)) || is_recent(self.last, now)
     }
 }
 
@@ -93,32 +93,32 @@ fn is_decided(leader: Ballot, by: u64, vote: Option<Ballot>) -> bool {
 
 impl Suspensions {
     pub(in crate::consensus) fn new(starts: Option<Starts>) -> Self {
-        let lasting = starts.as_ref().and_then(|starts| {
+        let permanent = starts.as_ref().and_then(|starts| {
             if starts.is_outvoted() { Some(Suspension::Outvoted) } else { starts.old_copy().map(Suspension::OldCopy) }
         });
-        Self(Arc::new(Mutex::new(State { starts, lasting, disputes: BTreeMap::new(), leader: None })))
+        Self(Arc::new(Mutex::new(State { starts, permanent, disputes: BTreeMap::new(), leader: None })))
     }
 
     /// Returns the suspension that is in force at `now`, if any.
     pub(in crate::consensus) fn now(&self, now: Instant) -> Option<Suspension> {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let dispute = || state.disputes.values().find(|dispute| dispute.holds(now));
-        state.lasting.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
+        let dispute = || state.disputes.values().find(|dispute| dispute.is_active(now));
+        state.permanent.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
     }
 
     /// Whether this node is suspended only until the leader accepts its start.
     pub(in crate::consensus) fn is_disputed(&self, now: Instant) -> bool {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        state.lasting.is_none() && state.disputes.values().any(|dispute| dispute.holds(now))
+        state.permanent.is_none() && state.disputes.values().any(|dispute| dispute.is_active(now))
     }
 
     /// Whether the suspension is permanent. Only permanent suspensions are recorded on disk.
-    pub(in crate::consensus) fn is_for_good(&self) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_for_good()
+    pub(in crate::consensus) fn is_permanent(&self) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_permanent()
     }
 
     /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
-    pub(in crate::consensus) fn led_by(&self, vote: Ballot, works_with_us: bool, now: Instant) {
+    pub(in crate::consensus) fn note_leader_verdict(&self, vote: Ballot, works_with_us: bool, now: Instant) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.leader = works_with_us.then_some((vote, now));
         if works_with_us {
@@ -130,33 +130,35 @@ impl Suspensions {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(in crate::consensus) fn answered(&self, said: PeerVerdict, now: Instant) -> Result<(), FsError> {
-        let PeerVerdict { by, objection, vote, led } = said;
+    pub(in crate::consensus) fn note_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
+        let PeerVerdict { by, objection, vote, led } = verdict;
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspension = match objection {
             Some(Objection::Twice { address }) => Suspension::Twice { address },
-            Some(Objection::OldCopy(lacks)) if is_certain => return state.mark(OldCopy { lacks, told_by: by }),
-            Some(Objection::OldCopy(lacks)) => Suspension::OldCopy(OldCopy { lacks, told_by: by }),
+            Some(Objection::OldCopy(lacks)) if is_certain => {
+                return state.mark(RollbackEvidence { lacks, told_by: by });
+            }
+            Some(Objection::OldCopy(lacks)) => Suspension::OldCopy(RollbackEvidence { lacks, told_by: by }),
             None => {
                 state.disputes.remove(&by);
                 return Ok(());
             }
         };
-        if state.leader.is_some_and(|(leader, said)| is_young(said, now) && is_decided(leader, by, vote)) {
+        if state.leader.is_some_and(|(leader, verdict)| is_recent(verdict, now) && is_decided(leader, by, vote)) {
             return Ok(());
         }
         let since =
-            state.disputes.get(&by).filter(|before| led && is_young(before.last, now)).map(|before| before.since);
+            state.disputes.get(&by).filter(|before| led && is_recent(before.last, now)).map(|before| before.since);
         let since = since.unwrap_or(now);
-        if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.lasting.is_none() {
+        if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.permanent.is_none() {
             tracing::error!(
                 code = if matches!(suspension, Suspension::Twice { .. }) { "PLT-2322" } else { "PLT-2321" },
                 by,
                 reason = ?suspension,
                 "another server runs, or ran, under this node's number: this one takes no part until it is started again"
             );
-            state.lasting = Some(suspension.clone());
+            state.permanent = Some(suspension.clone());
         }
         state.disputes.insert(by, Dispute { suspension, vote, since, last: now });
         Ok(())
@@ -168,7 +170,7 @@ impl Suspensions {
     /// The mark cannot be written; the node is suspended all the same.
     pub(in crate::consensus) fn outvoted(&self) -> Result<(), FsError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if state.is_for_good() {
+        if state.is_permanent() {
             return Ok(());
         }
         tracing::error!(
@@ -176,22 +178,22 @@ impl Suspensions {
             "the others went on without entries that were acknowledged and are on this disk: keep it; this node takes no part"
         );
         // This overrides a suspension as a clone, so that operators do not discard the only copy of some entries.
-        state.lasting = Some(Suspension::Outvoted);
+        state.permanent = Some(Suspension::Outvoted);
         state.starts.as_mut().map_or(Ok(()), Starts::mark_outvoted)
     }
 }
 
 impl State {
-    fn is_for_good(&self) -> bool {
-        match &self.lasting {
+    fn is_permanent(&self) -> bool {
+        match &self.permanent {
             Some(Suspension::OldCopy(old_copy)) => old_copy.lacks.is_certain(),
             Some(Suspension::Outvoted) => true,
             Some(Suspension::Twice { .. }) | None => false,
         }
     }
 
-    fn mark(&mut self, old_copy: OldCopy) -> Result<(), FsError> {
-        if self.is_for_good() {
+    fn mark(&mut self, old_copy: RollbackEvidence) -> Result<(), FsError> {
+        if self.is_permanent() {
             return Ok(());
         }
         tracing::error!(
@@ -200,7 +202,7 @@ impl State {
             lacks = ?old_copy.lacks,
             "this node was rolled back: it takes no part, and can only return as a new member"
         );
-        self.lasting = Some(Suspension::OldCopy(old_copy));
+        self.permanent = Some(Suspension::OldCopy(old_copy));
         self.starts.as_mut().map_or(Ok(()), |starts| starts.mark(old_copy))
     }
 }
@@ -209,7 +211,7 @@ impl State {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_store::storage::starts::Lacks;
+    use plantao_node_store::storage::starts::LostData;
 
     fn twice() -> Objection {
         Objection::Twice { address: "b:7402".to_owned() }
@@ -229,23 +231,23 @@ mod tests {
         let (node, start) = (Suspensions::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
-        node.answered(said(1, Some(twice())), at(0)).unwrap();
+        node.note_peer_verdict(said(1, Some(twice())), at(0)).unwrap();
         assert_eq!(node.now(at(100)), suspended);
         assert_eq!(node.now(at(3_100)), None, "the node that said it is silent");
-        node.answered(said(1, Some(twice())), at(3_200)).unwrap();
-        node.answered(said(3, None), at(3_300)).unwrap();
+        node.note_peer_verdict(said(1, Some(twice())), at(3_200)).unwrap();
+        node.note_peer_verdict(said(3, None), at(3_300)).unwrap();
         assert_eq!(node.now(at(3_300)), suspended, "another node does not hear the other machine");
-        node.answered(said(1, None), at(3_400)).unwrap();
+        node.note_peer_verdict(said(1, None), at(3_400)).unwrap();
         assert_eq!(node.now(at(3_400)), None);
         for second in 10..=16 {
-            node.answered(PeerVerdict { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
+            node.note_peer_verdict(PeerVerdict { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
         }
-        node.answered(said(1, None), at(17_000)).unwrap();
+        node.note_peer_verdict(said(1, None), at(17_000)).unwrap();
         assert_eq!(node.now(at(17_000)), None, "nobody led who could have decided");
         for second in 20..=25 {
-            node.answered(said(1, Some(twice())), at(second * 1_000)).unwrap();
+            node.note_peer_verdict(said(1, Some(twice())), at(second * 1_000)).unwrap();
         }
-        node.answered(said(1, None), at(26_000)).unwrap();
+        node.note_peer_verdict(said(1, None), at(26_000)).unwrap();
         assert_eq!(node.now(at(60_000)), suspended, "an operator decides");
     }
 
@@ -254,42 +256,42 @@ mod tests {
     fn leader_overrules_the_objections_of_its_followers() {
         let (node, start) = (Suspensions::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
-        let old_copy = || Some(Objection::OldCopy(Lacks::Start));
-        node.answered(said(2, old_copy()), at(0)).unwrap();
+        let old_copy = || Some(Objection::OldCopy(LostData::Start));
+        node.note_peer_verdict(said(2, old_copy()), at(0)).unwrap();
         assert!(node.now(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
-        node.led_by(vote(4, 1), true, at(60_000));
+        node.note_leader_verdict(vote(4, 1), true, at(60_000));
         assert_eq!(node.now(at(60_000)), None);
         for objection in [old_copy(), Some(twice())] {
-            node.answered(said(2, objection), at(60_100)).unwrap();
+            node.note_peer_verdict(said(2, objection), at(60_100)).unwrap();
             assert_eq!(node.now(at(60_100)), None);
         }
         let other = PeerVerdict { vote: Some(vote(5, 3)), ..said(3, Some(twice())) };
-        node.answered(other, at(60_200)).unwrap();
+        node.note_peer_verdict(other, at(60_200)).unwrap();
         assert!(node.now(at(60_200)).is_some(), "a later leader may work with the other machine");
-        node.answered(said(3, None), at(60_300)).unwrap();
-        node.answered(said(1, Some(twice())), at(60_400)).unwrap();
+        node.note_peer_verdict(said(3, None), at(60_300)).unwrap();
+        node.note_peer_verdict(said(1, Some(twice())), at(60_400)).unwrap();
         assert!(node.now(at(60_400)).is_some(), "the leader itself says so");
-        node.led_by(vote(4, 1), false, at(60_500));
-        node.answered(said(1, None), at(60_500)).unwrap();
-        node.answered(said(2, Some(twice())), at(60_500)).unwrap();
+        node.note_leader_verdict(vote(4, 1), false, at(60_500));
+        node.note_peer_verdict(said(1, None), at(60_500)).unwrap();
+        node.note_peer_verdict(said(2, Some(twice())), at(60_500)).unwrap();
         assert!(node.now(at(60_500)).is_some(), "the leader no longer works with it");
-        node.led_by(vote(4, 1), true, at(61_000));
-        node.answered(said(2, Some(Objection::OldCopy(Lacks::Vote))), at(61_000)).unwrap();
-        node.led_by(vote(4, 1), true, at(62_000));
+        node.note_leader_verdict(vote(4, 1), true, at(61_000));
+        node.note_peer_verdict(said(2, Some(Objection::OldCopy(LostData::Vote))), at(61_000)).unwrap();
+        node.note_leader_verdict(vote(4, 1), true, at(62_000));
         assert!(matches!(node.now(at(62_000)), Some(Suspension::OldCopy(_))), "no leader gives back a vote");
     }
 
     #[test]
     fn first_permanent_suspension_is_never_replaced() {
         let (node, now) = (Suspensions::new(None), Instant::now());
-        node.answered(said(1, Some(Objection::OldCopy(Lacks::Vote))), now).unwrap();
-        node.answered(said(1, None), now).unwrap();
+        node.note_peer_verdict(said(1, Some(Objection::OldCopy(LostData::Vote))), now).unwrap();
+        node.note_peer_verdict(said(1, None), now).unwrap();
         node.outvoted().unwrap();
-        let expected = Suspension::OldCopy(OldCopy { lacks: Lacks::Vote, told_by: 1 });
+        let expected = Suspension::OldCopy(RollbackEvidence { lacks: LostData::Vote, told_by: 1 });
         assert_eq!(node.now(now), Some(expected));
         let kept = Suspensions::new(None);
         kept.outvoted().unwrap();
-        kept.answered(said(1, Some(Objection::OldCopy(Lacks::Vote))), now).unwrap();
+        kept.note_peer_verdict(said(1, Some(Objection::OldCopy(LostData::Vote))), now).unwrap();
         assert_eq!(kept.now(now), Some(Suspension::Outvoted));
     }
 
@@ -297,7 +299,7 @@ mod tests {
     fn outvoted_suspension_replaces_a_suspension_as_a_clone() {
         let (node, start) = (Suspensions::new(None), Instant::now());
         for second in 0..=5 {
-            node.answered(said(1, Some(twice())), start + Duration::from_secs(second)).unwrap();
+            node.note_peer_verdict(said(1, Some(twice())), start + Duration::from_secs(second)).unwrap();
         }
         let now = start + Duration::from_secs(60);
         assert!(matches!(node.now(now), Some(Suspension::Twice { .. })));

@@ -88,8 +88,8 @@ impl DiskSpaceTable {
             if *node == us {
                 return self.own() > DiskSpace::Enough;
             }
-            let said = peers.get(node).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
-            said.is_some_and(|(is_low, _)| *is_low)
+            let report = peers.get(node).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
+            report.is_some_and(|(is_low, _)| *is_low)
         };
         nodes.filter(is_low).collect()
     }
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn low_and_full_end_only_a_tenth_above_their_limits() {
+    fn low_and_full_disk_states_clear_only_ten_percent_above_their_limits() {
         let of = |free, before| DiskSpace::of(free, 1_000, before);
         assert_eq!(
             [1_000, 999, 250, 249, 0].map(|free| of(free, DiskSpace::Enough)),

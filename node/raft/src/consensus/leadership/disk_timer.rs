@@ -19,7 +19,7 @@ pub(crate) const SLOW_PROBES_MIN: usize = 4;
 struct State {
     next: u64,
     /// When each write that is under way began, the oldest first.
-    under_way: BTreeMap<u64, Instant>,
+    writes_in_flight: BTreeMap<u64, Instant>,
     hung_at: Option<Instant>,
     refuses: bool,
     /// How long each of the last probes took, the newest first.
@@ -42,12 +42,12 @@ impl DiskTimer {
         let mut state = self.state();
         state.next += 1;
         let number = state.next;
-        state.under_way.insert(number, Instant::now());
+        state.writes_in_flight.insert(number, Instant::now());
         TimedWrite { timer: self.clone(), number }
     }
 
     /// Records whether the last probe of the disk failed.
-    pub fn set_refuses(&self, refuses: bool) {
+    pub fn set_probe_failed(&self, refuses: bool) {
         self.state().refuses = refuses;
     }
 
@@ -68,9 +68,9 @@ impl DiskTimer {
         self.state().refuses
     }
 
-    pub(super) fn hangs(&self, now: Instant) -> bool {
+    pub(super) fn is_hanging(&self, now: Instant) -> bool {
         let mut state = self.state();
-        if state.under_way.first_key_value().is_some_and(|(_, began)| now >= *began + HANGS_AFTER) {
+        if state.writes_in_flight.first_key_value().is_some_and(|(_, began)| now >= *began + HANGS_AFTER) {
             state.hung_at = Some(now);
         }
         state.hung_at.is_some_and(|at| now < at + HEALTHY_AFTER)
@@ -83,7 +83,7 @@ impl DiskTimer {
 
 impl Drop for TimedWrite {
     fn drop(&mut self) {
-        self.timer.state().under_way.remove(&self.number);
+        self.timer.state().writes_in_flight.remove(&self.number);
     }
 }
 
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_uneven_disk_is_slow_until_fewer_than_a_third_of_its_last_probes_were() {
+    fn disk_counts_as_slow_until_under_a_third_of_recent_probes_are_slow() {
         let timer = DiskTimer::default();
         let after = |ms| {
             timer.note_probe(Duration::from_millis(ms));
@@ -106,7 +106,7 @@ mod tests {
     fn hang_is_reported_after_five_seconds_and_outlasts_its_write() {
         let timer = DiskTimer::default();
         let (write, began) = (timer.begin(), Instant::now());
-        let hangs = |seconds| timer.hangs(began + Duration::from_secs(seconds));
+        let hangs = |seconds| timer.is_hanging(began + Duration::from_secs(seconds));
         drop(timer.begin());
         assert_eq!([hangs(1), hangs(6)], [false, true]);
         drop(write);

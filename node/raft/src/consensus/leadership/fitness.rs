@@ -83,7 +83,7 @@ pub(in crate::consensus) struct Report {
     advanced_at: Instant,
     /// The index that the peer must apply next to keep up, and since when. It is this node's applied index when the peer met its
     /// previous goal.
-    goal: (u64, Instant),
+    catch_up_target: (u64, Instant),
 }
 
 impl Report {
@@ -99,21 +99,24 @@ impl Report {
             is_low_on_memory: hello.low_on_memory,
             applied,
             advanced_at: before.filter(|before| before.applied >= applied).map_or(now, |before| before.advanced_at),
-            goal: before.map(|before| before.goal).filter(|(goal, _)| applied < *goal).unwrap_or((own_applied, now)),
+            catch_up_target: before
+                .map(|before| before.catch_up_target)
+                .filter(|(catch_up_target, _)| applied < *catch_up_target)
+                .unwrap_or((own_applied, now)),
         }
     }
 
     fn is_late(&self) -> bool {
-        self.at >= self.goal.1 + LATE_AFTER
+        self.at >= self.catch_up_target.1 + LATE_AFTER
     }
 
-    fn holds_up_imports(&self) -> bool {
+    fn should_delay_imports(&self) -> bool {
         self.is_late() && self.disk.is_none() && !self.only_relays && self.at < self.advanced_at + PROGRESS_WITHIN
     }
 }
 
 #[derive(Default)]
-struct Known {
+struct FitnessState {
     peers: BTreeMap<u64, Report>,
     is_stalled: bool,
     gave_up_at: Option<Instant>,
@@ -121,9 +124,9 @@ struct Known {
 
 /// The reports of the peers, and what `stalled_lead` found out about this node.
 #[derive(Default)]
-pub(in crate::consensus) struct Fitness(Mutex<Known>);
+pub(in crate::consensus) struct LeaderFitness(Mutex<FitnessState>);
 
-impl Fitness {
+impl LeaderFitness {
     pub(in crate::consensus) fn of_peer(&self, peer: u64) -> Option<Report> {
         self.known().peers.get(&peer).copied().filter(|report| report.at.elapsed() <= AGE_MAX)
     }
@@ -136,7 +139,7 @@ impl Fitness {
         self.known().gave_up_at = Some(Instant::now());
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn known(&self) -> MutexGuard<'_, FitnessState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -152,7 +155,7 @@ impl Consensus {
         if node != self.node() {
             return self.0.fitness.of_peer(node)?.disk;
         }
-        if self.disk_timer().hangs(Instant::now()) {
+        if self.disk_timer().is_hanging(Instant::now()) {
             Some(DiskFault::Hangs)
         } else if self.disk_space().own() == DiskSpace::Full {
             Some(DiskFault::Full)
@@ -181,7 +184,7 @@ impl Consensus {
     }
 
     /// Whether `node` cannot store entries. Such a node may respond, but counts towards no majority.
-    pub fn stores_nothing(&self, node: u64) -> bool {
+    pub fn cannot_store(&self, node: u64) -> bool {
         self.disk_fault(node).is_some() || self.only_relays(node)
     }
 
@@ -196,7 +199,7 @@ impl Consensus {
         // A lack of disk space is not a stall: clients are refused at once, and the nodes' own entries are still written.
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
             && 2 * voters().filter(|voter| self.stores(&status, voter)).count() <= voters().count()
-            && self.disks_stop_writes().is_none();
+            && self.low_disks_that_block_writes().is_none();
         lacks_disks || self.0.fitness.known().is_stalled
     }
 
@@ -209,7 +212,7 @@ impl Consensus {
 
     /// Names a voter that makes progress but applies late. Imports wait for that voter, so that it stays able to take over.
     pub fn slow_voter(&self) -> Option<String> {
-        let is_slow = |id| self.0.fitness.of_peer(id).is_some_and(|report| report.holds_up_imports());
+        let is_slow = |id| self.0.fitness.of_peer(id).is_some_and(|report| report.should_delay_imports());
         self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
     }
 
@@ -250,7 +253,7 @@ mod tests {
         let look = |second| {
             let hello = wire::HelloResponse { applied_index: peer_applied(second), ..Default::default() };
             let next = Report::next(report, &hello, 100 * second, start + Duration::from_secs(second));
-            report.insert(next).holds_up_imports()
+            report.insert(next).should_delay_imports()
         };
         (0..seconds).map(look).collect()
     }

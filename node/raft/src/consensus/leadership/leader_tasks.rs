@@ -95,11 +95,11 @@ fn successor(
     status: &Status,
     verdict: &Verdict,
     SuccessorOptions { able, low, links }: SuccessorOptions<'_>,
-    wishes: &LeaderPreference,
+    leader_preference: &LeaderPreference,
     orders: &HandoverPlan,
 ) -> Option<(u64, LeadCause)> {
-    let free = || able.iter().copied().filter(|id| !wishes.drained.contains(id));
-    if wishes.drained.contains(&status.node)
+    let free = || able.iter().copied().filter(|id| !leader_preference.drained.contains(id));
+    if leader_preference.drained.contains(&status.node)
         && let Some(to) = free().next()
     {
         return Some((to, LeadCause::Drain));
@@ -125,7 +125,7 @@ fn successor(
         return Some((to, LeadCause::HandedOver));
     }
     let free = || roomy().filter(|id| !links.worse.contains(id));
-    match wishes.preferred {
+    match leader_preference.preferred {
         Some(home) if home == status.node => None,
         // Return the leadership to the preferred node once that node has caught up.
         Some(home) if free().any(|id| id == home) && status.lag(home) == Some(0) => Some((home, LeadCause::Preferred)),
@@ -136,10 +136,10 @@ fn successor(
 
 /// Returns how long a reason must persist before the leader acts. A node that has just returned may fail again, so the preferred
 /// node waits longer. A drain or a scheduled switchover does not wait.
-fn hysteresis(cause: LeadCause, wishes: &LeaderPreference) -> Duration {
+fn hysteresis(cause: LeadCause, leader_preference: &LeaderPreference) -> Duration {
     match cause {
         LeadCause::Drain | LeadCause::Scheduled => Duration::ZERO,
-        LeadCause::Preferred if wishes.preferred.is_some() => PREFERRED_FOR,
+        LeadCause::Preferred if leader_preference.preferred.is_some() => PREFERRED_FOR,
         _ => HYSTERESIS,
     }
 }
@@ -147,15 +147,15 @@ fn hysteresis(cause: LeadCause, wishes: &LeaderPreference) -> Duration {
 /// Runs the leader's periodic checks for as long as the node runs. It is idle while the node does not lead.
 pub struct LeaderTasks<S> {
     consensus: Consensus,
-    steering: S,
+    driver: S,
     warning: watch::Sender<Option<ClockWarning>>,
 }
 
 impl<S: HandoverDriver> LeaderTasks<S> {
     /// The returned receiver holds the current clock warning, if there is one.
-    pub fn new(consensus: Consensus, steering: S) -> (Self, watch::Receiver<Option<ClockWarning>>) {
+    pub fn new(consensus: Consensus, driver: S) -> (Self, watch::Receiver<Option<ClockWarning>>) {
         let (warning, warnings) = watch::channel(None);
-        (Self { consensus, steering, warning }, warnings)
+        (Self { consensus, driver, warning }, warnings)
     }
 
     /// Runs forever. The future may be dropped at any time.
@@ -165,7 +165,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
         let mut history = LinkHistory::default();
         loop {
             sleep(TICK).await;
-            let orders = self.steering.orders();
+            let orders = self.driver.orders();
             let status = self.consensus.status();
             let voters: Vec<u64> =
                 status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
@@ -182,13 +182,13 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                 Verdict::Off { offset_ms, .. } | Verdict::Disputed { offset_ms } => Some(ClockWarning { offset_ms }),
             });
             let able = self.consensus.candidates(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
-            let (able, wishes): (Vec<u64>, _) = (able.collect(), self.consensus.wishes());
+            let (able, leader_preference): (Vec<u64>, _) = (able.collect(), self.consensus.leader_preference());
             let mut low = self.consensus.disk_space().low(status.node, voters.into_iter(), std::time::Instant::now());
             low.extend(able.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
             let mut links = history.compare(&status, &links);
             links.worse.extend(able.iter().filter(|id| self.consensus.round_trips().to(**id) > FAR));
             let field = SuccessorOptions { able: &able, low: &low, links: &links };
-            let Some((to, cause)) = successor(&status, &verdict, field, &wishes, &orders) else {
+            let Some((to, cause)) = successor(&status, &verdict, field, &leader_preference, &orders) else {
                 due = None;
                 continue;
             };
@@ -196,12 +196,12 @@ impl<S: HandoverDriver> LeaderTasks<S> {
             let same = due.filter(|(node, why, _)| (*node, *why) == (to, cause));
             let (_, _, since) = *same.as_ref().unwrap_or(&(to, cause, now));
             due = Some((to, cause, since));
-            if now < since + hysteresis(cause, &wishes) || now < not_before {
+            if now < since + hysteresis(cause, &leader_preference) || now < not_before {
                 continue;
             }
             due = None;
             let deadline = now + self.consensus.timers().election_max() * 2;
-            match self.steering.hand_over(to, cause, deadline).await {
+            match self.driver.hand_over(to, cause, deadline).await {
                 Ok(()) => tracing::info!(node = to, ?cause, "handed leadership over"),
                 Err(TransferError::NotLeader { .. } | TransferError::Stopped) => {}
                 Err(error) => {
@@ -238,7 +238,7 @@ mod tests {
     use crate::consensus::adapter::types::Member;
     use crate::consensus::links::reachability::CUT_AFTER;
     use crate::consensus::status::{MemberStatus, Role};
-    use crate::transport::Way;
+    use crate::transport::RouteKind;
     use std::collections::BTreeSet;
 
     static ALIKE: Comparison = Comparison { better: BTreeSet::new(), worse: BTreeSet::new() };
@@ -293,15 +293,15 @@ mod tests {
         assert_eq!(to(&keyed, &Verdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
     }
 
-    fn wishes(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {
+    fn leader_preference(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {
         LeaderPreference { preferred, drained: drained.iter().copied().collect() }
     }
 
     /// Builds all links among three nodes. The links between `ends` have used `way` for five seconds; `None` is a cut.
-    fn links_with(ends: [u64; 2], way: Option<Way>) -> Vec<Link> {
+    fn links_with(ends: [u64; 2], way: Option<RouteKind>) -> Vec<Link> {
         let pairs = (1..=3).flat_map(|from| (1..=3).filter(move |to| *to != from).map(move |to| (from, to)));
         let link = |(from, to)| {
-            let way = if ends.contains(&from) && ends.contains(&to) { way } else { Some(Way::Direct) };
+            let way = if ends.contains(&from) && ends.contains(&to) { way } else { Some(RouteKind::Direct) };
             Link {
                 from,
                 to,
@@ -320,18 +320,19 @@ mod tests {
         let mut next = |status: &Status, links: &[Link], seconds| {
             history.note(links, start + Duration::from_secs(seconds));
             let options = SuccessorOptions { links: &history.compare(status, links), ..ALL };
-            successor(status, &Verdict::Agrees, options, &wishes(None, &[]), &HandoverPlan::default()).map(|(to, _)| to)
+            successor(status, &Verdict::Agrees, options, &leader_preference(None, &[]), &HandoverPlan::default())
+                .map(|(to, _)| to)
         };
         let (mut unit, off_site) = (status([true, true, false]), status([false, true, true]));
-        let relayed = links_with([1, 2], Some(Way::Relayed(3)));
+        let relayed = links_with([1, 2], Some(RouteKind::Relayed(3)));
         assert_eq!(next(&unit, &links_with([1, 2], None), 0), Some(3));
         assert_eq!(next(&unit, &relayed, 1), None, "the relay bridges the cut");
         unit.members[1].silent_for = Some(CUT_AFTER);
         assert_eq!(next(&unit, &relayed, 2), Some(3), "the relay is too slow for heartbeats");
 
-        let whole = links_with([2, 3], Some(Way::Direct));
+        let whole = links_with([2, 3], Some(RouteKind::Direct));
         assert_eq!(next(&off_site, &links_with([2, 3], None), 100), None);
-        assert_eq!(next(&off_site, &links_with([2, 3], Some(Way::Relayed(1))), 200), None);
+        assert_eq!(next(&off_site, &links_with([2, 3], Some(RouteKind::Relayed(1))), 200), None);
         assert_eq!(next(&off_site, &whole, 259), None);
         assert_eq!(next(&off_site, &whole, 260), Some(2));
     }
@@ -340,40 +341,42 @@ mod tests {
     fn leadership_moves_to_the_preferred_node_once_it_has_caught_up() {
         let orders = HandoverPlan::default();
         let mut status = status([true, true, true]);
-        let home =
-            |status: &Status, wishes: &LeaderPreference| successor(status, &Verdict::Agrees, ALL, wishes, &orders);
-        assert_eq!(home(&status, &wishes(Some(3), &[])), None, "nobody knows what it has");
+        let home = |status: &Status, leader_preference: &LeaderPreference| {
+            successor(status, &Verdict::Agrees, ALL, leader_preference, &orders)
+        };
+        assert_eq!(home(&status, &leader_preference(Some(3), &[])), None, "nobody knows what it has");
         status.last_index = 7;
         for (matched, expected) in [(Some(6), None), (Some(7), Some((3, LeadCause::Preferred)))] {
             for member in &mut status.members {
                 member.matched = matched;
             }
-            assert_eq!(home(&status, &wishes(Some(3), &[])), expected);
+            assert_eq!(home(&status, &leader_preference(Some(3), &[])), expected);
         }
-        assert_eq!(home(&status, &wishes(Some(1), &[])), None, "it is there");
-        assert_eq!(home(&status, &wishes(Some(4), &[])), None, "it cannot take over");
-        assert_eq!(home(&status, &wishes(Some(3), &[3])), None, "it is drained");
-        assert!(hysteresis(LeadCause::Preferred, &wishes(Some(3), &[])) > HYSTERESIS);
-        assert_eq!(hysteresis(LeadCause::Preferred, &wishes(None, &[])), HYSTERESIS);
+        assert_eq!(home(&status, &leader_preference(Some(1), &[])), None, "it is there");
+        assert_eq!(home(&status, &leader_preference(Some(4), &[])), None, "it cannot take over");
+        assert_eq!(home(&status, &leader_preference(Some(3), &[3])), None, "it is drained");
+        assert!(hysteresis(LeadCause::Preferred, &leader_preference(Some(3), &[])) > HYSTERESIS);
+        assert_eq!(hysteresis(LeadCause::Preferred, &leader_preference(None, &[])), HYSTERESIS);
     }
 
     #[test]
     fn drained_leader_hands_over_at_once_and_only_to_an_undrained_voter() {
         let status = status([true, true, false]);
         let hands_off = HandoverPlan { scheduled: None, hands_off: true };
-        let drained = |drained: &[u64]| successor(&status, &Verdict::Agrees, ALL, &wishes(None, drained), &hands_off);
+        let drained =
+            |drained: &[u64]| successor(&status, &Verdict::Agrees, ALL, &leader_preference(None, drained), &hands_off);
         assert_eq!(drained(&[1]), Some((2, LeadCause::Drain)), "an operator asked for it: paused or not");
         assert_eq!(drained(&[1, 2]), Some((3, LeadCause::Drain)));
         assert_eq!(drained(&[1, 2, 3]), None, "somebody must lead");
         assert_eq!(drained(&[2]), None);
-        assert_eq!(hysteresis(LeadCause::Drain, &wishes(None, &[1])), Duration::ZERO);
+        assert_eq!(hysteresis(LeadCause::Drain, &leader_preference(None, &[1])), Duration::ZERO);
     }
 
     #[test]
     fn paused_leader_makes_only_the_transfers_that_operators_requested() {
         let keyless = status([false, true, true]);
         let off = Verdict::Off { offset_ms: 9, better: vec![3] };
-        let with = |orders: &HandoverPlan| successor(&keyless, &off, ALL, &wishes(Some(2), &[]), orders);
+        let with = |orders: &HandoverPlan| successor(&keyless, &off, ALL, &leader_preference(Some(2), &[]), orders);
         assert_eq!(with(&HandoverPlan { scheduled: None, hands_off: true }), None);
         for (scheduled, expected) in [
             (Some(3), Some((3, LeadCause::Scheduled))),
@@ -384,22 +387,28 @@ mod tests {
             assert_eq!(with(&HandoverPlan { scheduled: Some(scheduled), hands_off: true }), expected);
         }
         let drained = HandoverPlan { scheduled: Some(Some(2)), hands_off: false };
-        let gone = successor(&keyless, &Verdict::Agrees, ALL, &wishes(None, &[2]), &drained);
+        let gone = successor(&keyless, &Verdict::Agrees, ALL, &leader_preference(None, &[2]), &drained);
         assert_eq!(gone, None, "drained since it was scheduled");
     }
 
     #[test]
     fn leader_low_on_disk_space_hands_over_to_a_voter_with_enough() {
         let status = status([true, true, false]);
-        let to = |low: &[u64], wishes: &LeaderPreference| {
-            successor(&status, &Verdict::Agrees, SuccessorOptions { low, ..ALL }, wishes, &HandoverPlan::default())
+        let to = |low: &[u64], leader_preference: &LeaderPreference| {
+            successor(
+                &status,
+                &Verdict::Agrees,
+                SuccessorOptions { low, ..ALL },
+                leader_preference,
+                &HandoverPlan::default(),
+            )
         };
         let none = LeaderPreference::default();
         assert_eq!(to(&[1], &none), Some((2, LeadCause::HandedOver)));
         assert_eq!(to(&[1, 2], &none), Some((3, LeadCause::HandedOver)));
         assert_eq!(to(&[1, 2, 3], &none), None, "nobody has room");
         assert_eq!(to(&[2], &none), None);
-        assert_eq!(to(&[1], &wishes(Some(1), &[])), Some((2, LeadCause::HandedOver)), "home, and full");
+        assert_eq!(to(&[1], &leader_preference(Some(1), &[])), Some((2, LeadCause::HandedOver)), "home, and full");
         let mut status = status.clone();
         status.last_index = 7;
         status.members.iter_mut().for_each(|member| member.matched = Some(7));
@@ -408,7 +417,7 @@ mod tests {
                 &status,
                 &Verdict::Agrees,
                 SuccessorOptions { low, ..ALL },
-                &wishes(Some(3), &[]),
+                &leader_preference(Some(3), &[]),
                 &HandoverPlan::default(),
             )
         };

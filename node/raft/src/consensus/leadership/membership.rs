@@ -151,12 +151,12 @@ impl Consensus {
     }
 
     /// Sets the preferred and the drained nodes. They only rank the voters that are able to lead.
-    pub fn set_leader_preference(&self, wishes: LeaderPreference) {
-        *self.0.wishes.write().unwrap_or_else(PoisonError::into_inner) = wishes;
+    pub fn set_leader_preference(&self, leader_preference: LeaderPreference) {
+        *self.0.leader_preference.write().unwrap_or_else(PoisonError::into_inner) = leader_preference;
     }
 
-    pub fn wishes(&self) -> LeaderPreference {
-        self.0.wishes.read().unwrap_or_else(PoisonError::into_inner).clone()
+    pub fn leader_preference(&self) -> LeaderPreference {
+        self.0.leader_preference.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Returns this leader's successor: the preferred voter, or else the best voter that responds to a heartbeat now.
@@ -195,8 +195,8 @@ impl Consensus {
     /// Returns the best candidate that responds to a fresh heartbeat. A voter that has just stopped still looks alive by its last
     /// response, and a transfer to it would wait in vain.
     async fn answering_candidate(&self, deadline: Instant) -> Option<u64> {
-        let asked = Instant::now();
-        let deadline = deadline.min(asked + self.timers().heartbeat() * 2);
+        let requested_at = Instant::now();
+        let deadline = deadline.min(requested_at + self.timers().heartbeat() * 2);
         let best = self.candidates(&self.status()).next()?;
         self.0.raft.trigger().heartbeat().await.ok()?;
         let mut metrics = self.0.raft.metrics();
@@ -204,7 +204,7 @@ impl Consensus {
             let status = self.status();
             let fresh = |id: &u64| {
                 let silent = status.member(*id).and_then(|member| member.silent_for);
-                silent.is_some_and(|silent| silent <= asked.elapsed())
+                silent.is_some_and(|silent| silent <= requested_at.elapsed())
             };
             let answering = self.candidates(&status).find(fresh);
             if answering == Some(best) {
@@ -222,10 +222,10 @@ impl Consensus {
     pub(in crate::consensus) fn candidates(&self, status: &Status) -> impl Iterator<Item = u64> + use<> {
         let mut able: Vec<&MemberStatus> =
             status.members.iter().filter(|member| self.check_candidate(status, member.id).is_ok()).collect();
-        let wishes = self.wishes();
+        let leader_preference = self.leader_preference();
         able.sort_by_key(|member| {
-            let drained = wishes.drained.contains(&member.id);
-            let preferred = wishes.preferred == Some(member.id);
+            let drained = leader_preference.drained.contains(&member.id);
+            let preferred = leader_preference.preferred == Some(member.id);
             let has_bad_disk = self.disk_fault(member.id).is_some() || self.votes_late(member.id);
             (has_bad_disk, drained, !preferred, !member.member.keyed, std::cmp::Reverse(member.matched), member.id)
         });
@@ -242,7 +242,7 @@ impl Consensus {
         if self.verified_percent(node).is_some() {
             return Err(TransferError::Verifying { node });
         }
-        let offset = member.clock.map(|clock| clock.certain_ms());
+        let offset = member.clock.map(|clock| clock.certain_offset_ms());
         if let Some(offset_ms) = outside(&self.clock_verdict(), node, offset, self.0.skew_max) {
             return Err(TransferError::ClockOff { node, offset_ms });
         }

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::consensus::handle::Consensus;
-use plantao_node_store::storage::state::Trust;
+use plantao_node_store::storage::state::Verification;
 
 /// A peer's report expires after this long. Peers are asked every second.
 const AGE_MAX: Duration = Duration::from_secs(15);
@@ -15,14 +15,14 @@ const NODES_MAX: usize = 64;
 
 /// The verification progress of this node and of its peers.
 pub(in crate::consensus) struct RowVerification {
-    own: Trust,
+    own: Verification,
     /// The percentage of rows that each peer has verified, and when the peer reported it.
     peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
 }
 
 impl RowVerification {
     /// `own` is the verification state of this node's rows.
-    pub(in crate::consensus) fn new(own: Trust) -> Self {
+    pub(in crate::consensus) fn new(own: Verification) -> Self {
         Self { own, peers: Mutex::default() }
     }
 
@@ -41,15 +41,15 @@ impl RowVerification {
     /// Returns the percentage that a peer has verified. `None` if the peer has finished, or has no recent report.
     fn of_peer(&self, peer: u64, now: Instant) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let said = peers.get(&peer).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
-        said.map(|(percent, _)| *percent)
+        let report = peers.get(&peer).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
+        report.map(|(percent, _)| *percent)
     }
 }
 
 impl Consensus {
     /// Whether this node's rows are verified. Until then it applies nothing and does not lead.
     pub(in crate::consensus) fn is_verified(&self) -> bool {
-        self.0.starts.own.is_given()
+        self.0.starts.own.is_verified()
     }
 
     /// The percentage of rows that `node` has verified since it started. `None` if it has finished, or has no recent report.
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn peer_counts_as_verifying_until_it_finishes_or_its_report_expires() {
-        let (starts, now) = (RowVerification::new(Trust::given()), Instant::now());
+        let (starts, now) = (RowVerification::new(Verification::verified()), Instant::now());
         starts.note(2, Some(40), now);
         starts.note(3, Some(4_000), now);
         assert_eq!([1, 2, 3].map(|peer| starts.of_peer(peer, now)), [None, Some(40), Some(100)]);

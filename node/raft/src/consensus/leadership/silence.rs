@@ -28,14 +28,14 @@ struct Link {
 }
 
 #[derive(Default, Debug)]
-struct Heard {
+struct HeartbeatHistory {
     last: Option<(LeaderId, Instant)>,
     links: BTreeMap<u64, Link>,
 }
 
 /// How long to wait for the current leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Patience {
+pub(super) struct HeartbeatDeadline {
     pub(super) heard_at: Instant,
     pub(super) late_at: Instant,
     /// The probe's timeout, before the link's round trips are added.
@@ -46,7 +46,7 @@ pub(super) struct Patience {
 #[derive(Debug)]
 pub(in crate::consensus) struct HeartbeatDelays {
     timers: Timers,
-    heard: Mutex<Heard>,
+    heard: Mutex<HeartbeatHistory>,
 }
 
 impl HeartbeatDelays {
@@ -70,16 +70,16 @@ impl HeartbeatDelays {
     }
 
     /// Returns how long to wait for `leader`. `None` unless it was the last leader heard, over a link whose delays are known.
-    pub(super) fn patience(&self, leader: LeaderId) -> Option<Patience> {
+    pub(super) fn heartbeat_deadline(&self, leader: LeaderId) -> Option<HeartbeatDeadline> {
         let heard = self.heard();
         let (_, heard_at) = heard.last.filter(|(last, _)| *last == leader)?;
         let link = heard.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
         let delay = link.delay.get();
         let late_at = heard_at + self.timers.heartbeat() + delay;
-        Some(Patience { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
+        Some(HeartbeatDeadline { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
     }
 
-    fn heard(&self) -> MutexGuard<'_, Heard> {
+    fn heard(&self) -> MutexGuard<'_, HeartbeatHistory> {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -91,23 +91,23 @@ mod tests {
     const FIRST: LeaderId = LeaderId { term: 1, node_id: 1 };
 
     struct Follower {
-        silences: HeartbeatDelays,
+        heartbeat_delays: HeartbeatDelays,
         now: Instant,
     }
 
     impl Follower {
         fn new() -> Self {
-            Self { silences: HeartbeatDelays::new(Timers::Wan), now: Instant::now() }
+            Self { heartbeat_delays: HeartbeatDelays::new(Timers::Wan), now: Instant::now() }
         }
 
         /// Hears `count` messages, and returns after how many milliseconds of silence it would suspect their sender.
         fn hear(&mut self, leader: LeaderId, count: u32, every_ms: u64) -> Option<u128> {
             for _ in 0..count {
                 self.now += Duration::from_millis(every_ms);
-                self.silences.note(leader, self.now);
+                self.heartbeat_delays.note(leader, self.now);
             }
-            self.silences
-                .patience(leader)
+            self.heartbeat_delays
+                .heartbeat_deadline(leader)
                 .map(|patience| (patience.late_at + patience.probe_time - self.now).as_millis())
         }
     }
@@ -128,7 +128,7 @@ mod tests {
         follower.hear(FIRST, 10, 250);
         assert_eq!(follower.hear(FIRST, 1, 60_000), Some(450));
         assert_eq!(follower.hear(LeaderId { term: 2, node_id: 3 }, 10, 700), Some(1_250));
-        assert_eq!(follower.silences.patience(FIRST), None);
+        assert_eq!(follower.heartbeat_delays.heartbeat_deadline(FIRST), None);
         assert_eq!(follower.hear(LeaderId { term: 3, ..FIRST }, 1, 900), Some(450));
     }
 }

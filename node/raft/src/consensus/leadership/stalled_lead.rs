@@ -24,7 +24,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// Tracks this leader's apply progress within one term.
 #[derive(Clone, Copy, Debug)]
-struct Watch {
+struct ApplyProgress {
     term: u64,
     /// The last entry of the log when this leadership was first seen.
     inherited: u64,
@@ -33,7 +33,7 @@ struct Watch {
     waiting: Option<(Instant, u64)>,
 }
 
-impl Watch {
+impl ApplyProgress {
     fn next(before: Option<Self>, (term, last, applied): (u64, u64, u64), now: Instant) -> Self {
         let before = before.filter(|before| before.term == term);
         let inherited = before.map_or(last, |before| before.inherited);
@@ -48,17 +48,19 @@ impl Watch {
 }
 
 /// Watches for a stalled leadership for as long as the node runs. It is idle while the node does not lead.
-pub async fn watch_lead(consensus: Consensus) {
-    let (mut before, mut not_before) = (None, Instant::now());
+pub async fn watch_for_stalled_leader(consensus: Consensus) {
+    let mut before = None;
+    let mut not_before = Instant::now();
     loop {
         sleep(TICK).await;
-        let (status, now) = (consensus.status(), Instant::now());
+        let status = consensus.status();
+        let now = Instant::now();
         let seen = (status.term, status.last_index, consensus.progress().index);
-        before = status.leads().then(|| Watch::next(before, seen, now));
+        before = status.leads().then(|| ApplyProgress::next(before, seen, now));
         consensus.0.fitness.set_stalled(before.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now)));
         // An operator who pauses failover turns elections off.
         if let Some(watch) = before.filter(|_| now >= not_before && consensus.elections())
-            && consensus.give_way(&status, &watch, now).await
+            && consensus.step_down_if_stalled(&status, &watch, now).await
         {
             not_before = Instant::now() + RETRY_AFTER;
         }
@@ -67,8 +69,9 @@ pub async fn watch_lead(consensus: Consensus) {
 
 impl Consensus {
     /// Transfers the leadership or falls silent, if this leader is stalled or its disk is faulty. Returns whether it tried.
-    async fn give_way(&self, status: &Status, watch: &Watch, now: Instant) -> bool {
-        let (disk, is_stalled) = (self.disk_fault(status.node), watch.has_waited(STALLED_AFTER, now));
+    async fn step_down_if_stalled(&self, status: &Status, watch: &ApplyProgress, now: Instant) -> bool {
+        let disk = self.disk_fault(status.node);
+        let is_stalled = watch.has_waited(STALLED_AFTER, now);
         let is_behind =
             watch.applied < watch.inherited.min(status.committed_index) && watch.has_waited(BEHIND_AFTER, now);
         if disk.is_none() && !is_stalled && !is_behind {
@@ -84,7 +87,7 @@ impl Consensus {
         let cause = disk.map_or("its entries make no progress".to_owned(), |disk| format!("its disk {}", disk.verb()));
         if let Some(to) = self.candidates(status).filter(does_better).find(has_log) {
             tracing::warn!(node = to, cause, "this leader hands over");
-            self.note_giving_way(is_stalled && disk.is_none());
+            self.mark_unfit_to_lead(is_stalled && disk.is_none());
             match self.transfer_leader(to, now + self.timers().election_max() * 2).await {
                 Ok(()) | Err(TransferError::NotLeader { .. } | TransferError::Stopped) => {}
                 Err(error) => tracing::warn!(node = to, %error, "leadership stays here"),
@@ -98,15 +101,15 @@ impl Consensus {
             return false;
         }
         tracing::warn!(cause, "this leader falls silent, so that the others elect one of themselves");
-        self.note_giving_way(true);
+        self.mark_unfit_to_lead(true);
         // The silence must cover this leader's lease, a voter's election timeout, and the election itself.
-        self.0.pace.fall_silent(status.term, now + self.timers().election_max() * 4);
+        self.0.pace.pause_appends(status.term, now + self.timers().election_max() * 4);
         true
     }
 
     /// Marks this node as unfit to lead for a while, unless its disk is the cause. Peers see a disk fail and recover, but cannot
     /// see any other cause.
-    fn note_giving_way(&self, is_cause_unknown: bool) {
+    fn mark_unfit_to_lead(&self, is_cause_unknown: bool) {
         if is_cause_unknown {
             self.0.fitness.note_gave_up();
         }
@@ -122,7 +125,7 @@ mod tests {
         let (mut now, mut watch) = (Instant::now(), None);
         for (last, applied) in looks {
             now += Duration::from_secs(1);
-            watch = Some(Watch::next(watch, (7, last, applied), now));
+            watch = Some(ApplyProgress::next(watch, (7, last, applied), now));
         }
         watch.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now))
     }

@@ -31,7 +31,7 @@ use plantao_node_base::work;
 #[derive(Default, Debug)]
 pub(in crate::consensus) struct TransferState {
     /// The newest term whose leader is known to have given up the leadership, or 0 if there is none.
-    open_in: AtomicU64,
+    vacated_term: AtomicU64,
     ends: Mutex<LeadEndEvents>,
     /// This node is stopping.
     leaving: AtomicBool,
@@ -43,7 +43,7 @@ pub(in crate::consensus) struct LeadEndEvents {
     /// The leader asked this node to take over.
     pub(in crate::consensus) asked: Option<TermInstant>,
     /// This node led, and began to hand over.
-    pub(in crate::consensus) passed_on: Option<TermInstant>,
+    pub(in crate::consensus) handover_began: Option<TermInstant>,
     /// This node found that its leader's process had ended.
     pub(in crate::consensus) found_dead: Option<TermInstant>,
 }
@@ -51,7 +51,7 @@ pub(in crate::consensus) struct LeadEndEvents {
 impl TransferState {
     /// Records that the leader of `term` has given up the leadership.
     pub(in crate::consensus) fn open(&self, term: u64) {
-        self.open_in.fetch_max(term, Ordering::Relaxed);
+        self.vacated_term.fetch_max(term, Ordering::Relaxed);
     }
 
     pub(in crate::consensus) fn note(&self, change: impl FnOnce(&mut LeadEndEvents)) {
@@ -64,8 +64,8 @@ impl TransferState {
 }
 
 /// Whether no node can continue to lead under this vote, because it belongs to a candidate or to a leader that stepped down.
-fn is_open(vote: &Vote, open_in: u64) -> bool {
-    !vote.committed || vote.leader_id.term <= open_in
+fn is_open(vote: &Vote, vacated_term: u64) -> bool {
+    !vote.committed || vote.leader_id.term <= vacated_term
 }
 
 /// Builds the vote request with which the leader `from` votes for `to` in the next term. The vote is not committed, so it makes
@@ -83,12 +83,12 @@ fn vote_for(to: u64, from: u64, term: u64) -> VoteRequest<TypeConfig> {
 impl Consensus {
     /// Whether this node may start an election while automatic elections are paused, because no node can continue the last known
     /// leadership. A node that was the leader when it stopped finds its own leadership open after the restart.
-    pub fn is_lead_open(&self) -> bool {
+    pub fn is_leadership_vacant(&self) -> bool {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
         // After a restart, openraft demotes a leader's own vote only in memory. Its metrics still show the vote that is on disk.
         let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
-        has_led || is_open(&metrics.vote, self.0.transfers.open_in.load(Ordering::Relaxed))
+        has_led || is_open(&metrics.vote, self.0.transfers.vacated_term.load(Ordering::Relaxed))
     }
 
     /// Marks this node as stopping, so that it starts no further election. It still votes.
@@ -123,7 +123,7 @@ impl Consensus {
     /// Marks the leadership as open if no leader is heard and this node refused a pre-vote from a shorter log. During a pause, no
     /// node could be elected otherwise, because this node would never stand.
     pub(in crate::consensus) fn note_pre_vote(&self, asked: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
-        let silent = || self.leader_heard().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
+        let silent = || self.leader_heard_at().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > asked && !self.leads() && silent() {
             self.0.transfers.open(answer.vote.leader_id.term);
         }
@@ -169,7 +169,7 @@ impl Consensus {
 
     async fn watch_transfer(&self, to: u64, term: u64) {
         self.0.transfers.open(term);
-        self.0.transfers.note(|ends| ends.passed_on = Some(TermInstant::now(term)));
+        self.0.transfers.note(|ends| ends.handover_began = Some(TermInstant::now(term)));
         if self.0.raft.trigger().transfer_leader(to).await.is_err() {
             return;
         }
@@ -188,7 +188,7 @@ impl Consensus {
         tracing::warn!(node = to, term, "the node did not take over in time: an election follows");
         // Cast the vote that the target would have requested. The target may still use that vote.
         if self.0.raft.vote(vote_for(to, self.node(), term)).await.is_ok() {
-            let _ = self.stand().await;
+            let _ = self.start_election().await;
         }
     }
 }
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn leadership_is_open_after_a_transfer_or_under_a_candidates_vote() {
+    fn leadership_is_vacant_after_a_transfer_or_under_a_candidates_vote() {
         assert!(!is_open(&vote(7, 2, true), 0), "a leader that is only silent may come back");
         assert!(is_open(&vote(7, 2, true), 7), "it handed over");
         assert!(!is_open(&vote(8, 3, true), 7), "and another took it");
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_gives_way_votes_for_the_node_that_it_named() {
+    fn leader_that_steps_down_votes_for_its_chosen_successor() {
         let given = vote_for(3, 2, 7);
         assert!(given.vote > vote(7, u64::MAX, true) && given.vote < vote(8, 3, true), "{given}");
         assert_eq!(given.vote, vote(8, 3, false));

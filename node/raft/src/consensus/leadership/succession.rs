@@ -25,9 +25,9 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::membership::LeaderPreference;
-use super::silence::Patience;
+use super::silence::HeartbeatDeadline;
 use super::tenure::TermInstant;
-use crate::consensus::adapter::convert::{self, Affiliation};
+use crate::consensus::adapter::convert::{self, ClusterIdentity};
 use crate::consensus::adapter::types::{LogId, TypeConfig, Vote};
 use crate::consensus::handle::Consensus;
 use crate::transport::{Lane, PeerChannels};
@@ -56,24 +56,27 @@ struct Candidate {
 
 /// Returns how many nodes stand for election before `node`, or `None` if `node` must not stand. Nodes with the same witnesses
 /// compute the same order.
-fn rank(node: u64, witnesses: &[Candidate], voters: usize, wishes: &LeaderPreference) -> Option<usize> {
+fn rank(node: u64, witnesses: &[Candidate], voters: usize, leader_preference: &LeaderPreference) -> Option<usize> {
     let is_majority = |count: usize| 2 * count > voters;
     if !is_majority(witnesses.len()) {
         return None;
     }
     // A voter never votes for a node whose log is behind its own.
-    let can_win = |one: &&Candidate| is_majority(witnesses.iter().filter(|other| other.last <= one.last).count());
-    let mut order: Vec<&Candidate> = witnesses.iter().filter(|one| one.may_lead).filter(can_win).collect();
-    order.sort_by_key(|one| {
-        let drained = wishes.drained.contains(&one.node);
-        (drained, wishes.preferred != Some(one.node), !one.keyed, std::cmp::Reverse(one.last), one.node)
+    let can_win =
+        |candidate: &&Candidate| is_majority(witnesses.iter().filter(|other| other.last <= candidate.last).count());
+    let mut order: Vec<&Candidate> = witnesses.iter().filter(|candidate| candidate.may_lead).filter(can_win).collect();
+    order.sort_by_key(|candidate| {
+        let is_drained = leader_preference.drained.contains(&candidate.node);
+        let is_preferred = leader_preference.preferred == Some(candidate.node);
+        // `false` sorts first: undrained nodes, then the preferred node, then nodes with keys, then the newest log.
+        (is_drained, !is_preferred, !candidate.keyed, std::cmp::Reverse(candidate.last), candidate.node)
     });
-    order.iter().position(|one| one.node == node)
+    order.iter().position(|candidate| candidate.node == node)
 }
 
 struct Inner {
     consensus: Consensus,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     /// The number of open append calls from each node.
     calls: Mutex<BTreeMap<u64, usize>>,
@@ -81,16 +84,16 @@ struct Inner {
     /// Notified when the leader's last append call ends.
     call_ended: Notify,
     /// When this node last started a fast election.
-    stood_at: Mutex<Option<Instant>>,
+    last_election_at: Mutex<Option<Instant>>,
 }
 
 /// Watches the leader's calls to this node, and starts a fast election when the leader is gone. Cheap to clone.
 #[derive(Clone)]
-pub struct Succession(Arc<Inner>);
+pub struct FastFailover(Arc<Inner>);
 
 /// A call on which another node sends entries or heartbeats. Drop it when the call ends.
 pub struct AppendCall {
-    succession: Succession,
+    succession: FastFailover,
     from: u64,
 }
 
@@ -100,9 +103,9 @@ impl Drop for AppendCall {
     }
 }
 
-impl Succession {
+impl FastFailover {
     /// The new value responds to other voters at once, but starts elections only while [`Self::watch`] runs.
-    pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels) -> Self {
+    pub fn new(consensus: Consensus, us: ClusterIdentity, channels: PeerChannels) -> Self {
         Self(Arc::new(Inner {
             consensus,
             us,
@@ -110,7 +113,7 @@ impl Succession {
             calls: Mutex::default(),
             answers: Semaphore::new(ANSWERS_MAX),
             call_ended: Notify::new(),
-            stood_at: Mutex::default(),
+            last_election_at: Mutex::default(),
         }))
     }
 
@@ -141,7 +144,7 @@ impl Succession {
     }
 
     /// Returns the vote and the address of `leader`, if it is another node and this node follows it.
-    fn lead_of(&self, leader: u64) -> Option<(Vote, String)> {
+    fn followed_leader(&self, leader: u64) -> Option<(Vote, String)> {
         let metrics = self.0.consensus.0.raft.metrics();
         let metrics = metrics.borrow_watched();
         let address = metrics.membership_config.membership().get_node(&leader)?.peer_address.clone();
@@ -150,7 +153,7 @@ impl Succession {
     }
 
     fn still_leads(&self, vote: &Vote) -> bool {
-        self.lead_of(vote.leader_id.node_id).is_some_and(|(now, _)| now == *vote)
+        self.followed_leader(vote.leader_id.node_id).is_some_and(|(now, _)| now == *vote)
     }
 
     /// Whether the process of the leader with this vote has ended, as this node sees it.
@@ -165,7 +168,7 @@ impl Succession {
         }
         for pause in DIAL_PAUSES {
             sleep(pause).await;
-            let Some((_, address)) = self.lead_of(leader).filter(|(now, _)| now == vote) else { return false };
+            let Some((_, address)) = self.followed_leader(leader).filter(|(now, _)| now == vote) else { return false };
             if self.0.channels.refuses(leader, &address, ASK_TIMEOUT).await {
                 return !self.has_call(leader) && self.still_leads(vote);
             }
@@ -175,24 +178,27 @@ impl Succession {
 
     /// Whether the next heartbeat of the leader with this vote is late, and a probe gets no answer either.
     async fn is_silent(&self, vote: &Vote) -> bool {
-        let (consensus, leader) = (&self.0.consensus, vote.leader_id.node_id);
-        let Some(Patience { heard_at, late_at, probe_time }) = self.patience(vote) else { return false };
-        let is_unheard = || consensus.leader_heard() == Some(heard_at);
+        let consensus = &self.0.consensus;
+        let leader = vote.leader_id.node_id;
+        let Some(HeartbeatDeadline { heard_at, late_at, probe_time }) = self.heartbeat_deadline(vote) else {
+            return false;
+        };
+        let is_unheard = || consensus.leader_heard_at() == Some(heard_at);
         sleep_until(late_at).await;
         let deadline = Instant::now() + probe_time + consensus.round_trips().to(leader) * 2;
-        if !is_unheard() || self.ask(leader, Lane::Forward, None, deadline).await.is_some() {
+        if !is_unheard() || self.ask_if_leader_gone(leader, Lane::Forward, None, deadline).await.is_some() {
             return false;
         }
         sleep_until(deadline).await;
         is_unheard() && deadline.elapsed() <= TIMER_DELAY_MAX && self.still_leads(vote)
     }
 
-    fn patience(&self, vote: &Vote) -> Option<Patience> {
-        self.0.consensus.0.silences.patience(vote.leader_id)
+    fn heartbeat_deadline(&self, vote: &Vote) -> Option<HeartbeatDeadline> {
+        self.0.consensus.0.heartbeat_delays.heartbeat_deadline(vote.leader_id)
     }
 
     /// Whether this node, by itself, finds the leader with this vote gone.
-    async fn has_lost(&self, vote: &Vote) -> bool {
+    async fn has_lost_leader(&self, vote: &Vote) -> bool {
         tokio::select! {
             biased;
             true = self.has_exited(vote) => true,
@@ -202,13 +208,13 @@ impl Succession {
     }
 
     /// Responds to another voter that asks whether this node has also lost the leader.
-    pub async fn confirm(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
+    pub async fn confirm_leader_gone(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
         let no = wire::ConfirmLeaderGoneResponse::default();
         let (Ok(vote), Ok(_permit)) = (convert::vote(leader, "leader"), self.0.answers.try_acquire()) else {
             return no;
         };
-        let takes_part = self.0.consensus.recognition().takes_part().is_ok();
-        if !takes_part || !self.still_leads(&vote) || !self.has_lost(&vote).await {
+        let takes_part = self.0.consensus.rollback_detector().check_not_suspended().is_ok();
+        if !takes_part || !self.still_leads(&vote) || !self.has_lost_leader(&vote).await {
             return no;
         }
         let own = self.0.consensus.candidate();
@@ -221,7 +227,7 @@ impl Succession {
 
     /// Asks `node` whether it has lost the leader with this vote. A request without a vote gets an immediate response, so it
     /// serves as a probe.
-    async fn ask(
+    async fn ask_if_leader_gone(
         &self,
         node: u64,
         lane: Lane,
@@ -229,67 +235,82 @@ impl Succession {
         deadline: Instant,
     ) -> Option<wire::ConfirmLeaderGoneResponse> {
         let channel = self.0.channels.channel(node, &self.0.consensus.member(node)?.peer_address, lane).ok()?;
-        let (header, leader) = (Some(self.0.us.header(node)), vote.map(convert::wire_vote));
-        let question = tonic::Request::new(wire::ConfirmLeaderGoneRequest { header, leader });
-        timeout_at(deadline, rpc::call(channel, question)).await.ok()?.ok()
+        let header = Some(self.0.us.header(node));
+        let leader = vote.map(convert::wire_vote);
+        let request = tonic::Request::new(wire::ConfirmLeaderGoneRequest { header, leader });
+        timeout_at(deadline, rpc::call(channel, request)).await.ok()?.ok()
     }
 
     /// Returns the voters that have lost the leader, or `None` if this node has not. All voters check concurrently.
     async fn witnesses(&self, vote: &Vote, others: &[u64]) -> Option<Vec<Candidate>> {
         let consensus = &self.0.consensus;
-        let probe_time = self.patience(vote).map_or(Duration::ZERO, |patience| patience.probe_time);
+        let probe_time = self.heartbeat_deadline(vote).map_or(Duration::ZERO, |heartbeat| heartbeat.probe_time);
         let deadline = Instant::now() + ASK_TIMEOUT + probe_time + consensus.round_trips().longest() * 3;
         // The Hellos keep this lane connected, also between two followers.
         let witness = async |node: u64| {
-            let answer = self.ask(node, Lane::Forward, Some(vote), deadline).await.filter(|answer| answer.gone)?;
-            let (last, keyed) = (answer.last.map(convert::log_id), consensus.member(node)?.keyed);
+            let answer = self
+                .ask_if_leader_gone(node, Lane::Forward, Some(vote), deadline)
+                .await
+                .filter(|answer| answer.gone)?;
+            let last = answer.last.map(convert::log_id);
+            let keyed = consensus.member(node)?.keyed;
             Some(Candidate { node, last, keyed, may_lead: answer.may_lead })
         };
-        let own = async { self.has_lost(vote).await.then_some(()).ok_or(()) };
+        let own = async { self.has_lost_leader(vote).await.then_some(()).ok_or(()) };
         let ((), answers) = try_join(own, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
         Some(answers.into_iter().flatten().chain([consensus.candidate()]).collect())
     }
 
     /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
     pub async fn watch(self) {
-        let (consensus, timers) = (&self.0.consensus, self.0.consensus.timers());
-        let followed = || Some(self.lead_of(consensus.leader()?)?.0);
+        let consensus = &self.0.consensus;
+        let timers = self.0.consensus.timers();
+        let followed = || Some(self.followed_leader(consensus.leader()?)?.0);
         let late_at = || {
-            let patience = self.patience(&followed()?)?;
-            (patience.heard_at.elapsed() < timers.silence_max()).then_some(patience.late_at)
+            let heartbeat = self.heartbeat_deadline(&followed()?)?;
+            (heartbeat.heard_at.elapsed() < timers.silence_max()).then_some(heartbeat.late_at)
         };
         loop {
             let now = Instant::now();
-            let next = late_at()
-                .map_or(now + timers.heartbeat(), |at| if at > now { at } else { now + timers.heartbeat() / 4 });
+            let next = match late_at() {
+                Some(at) if at > now => at,
+                // The heartbeat is already late, so check again soon.
+                Some(_) => now + timers.heartbeat() / 4,
+                None => now + timers.heartbeat(),
+            };
             let has_ended = timeout_at(next, self.0.call_ended.notified()).await.is_ok();
             let is_late = late_at().is_some_and(|at| at <= Instant::now());
-            if let Some(vote) = followed().filter(|_| has_ended || is_late) {
-                self.replace(vote).await;
+            if let Some(vote) = followed()
+                && (has_ended || is_late)
+            {
+                self.start_election_if_next(vote).await;
             }
         }
     }
 
     /// Stands for election if a majority has lost the leader with this vote, and this node is the next in line.
-    async fn replace(&self, vote: Vote) {
-        let (consensus, leader) = (&self.0.consensus, vote.leader_id.node_id);
-        let stood_at = *self.0.stood_at.lock().unwrap_or_else(PoisonError::into_inner);
-        if stood_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
+    async fn start_election_if_next(&self, vote: Vote) {
+        let consensus = &self.0.consensus;
+        let leader = vote.leader_id.node_id;
+        let last_election_at = *self.0.last_election_at.lock().unwrap_or_else(PoisonError::into_inner);
+        if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
             return;
         }
         let voters = consensus.voter_ids();
         let others = Vec::from_iter(voters.iter().copied().filter(|voter| ![self.0.us.node, leader].contains(voter)));
         let Some(witnesses) = self.witnesses(&vote, &others).await else { return };
-        let Some(rank) = rank(self.0.us.node, &witnesses, voters.len(), &consensus.wishes()) else { return };
+        let Some(rank) = rank(self.0.us.node, &witnesses, voters.len(), &consensus.leader_preference()) else { return };
         let found = TermInstant::now(vote.leader_id.term);
         // Give each higher-ranked node time to connect and win.
-        let turn = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
-        sleep(turn * u32::try_from(rank).unwrap_or(u32::MAX)).await;
-        let is_back = consensus.leader_heard().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
-        if !self.still_leads(&vote) || is_back && self.has_call(leader) || !consensus.elections() {
+        let wait_per_rank = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
+        sleep(wait_per_rank * u32::try_from(rank).unwrap_or(u32::MAX)).await;
+        let was_just_heard =
+            consensus.leader_heard_at().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
+        let is_back = was_just_heard && self.has_call(leader);
+        if !self.still_leads(&vote) || is_back || !consensus.elections() {
             return;
         }
-        *self.0.stood_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        *self.0.last_election_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         consensus.0.transfers.note(|ends| ends.found_dead = Some(found));
         let term = vote.leader_id.term;
         tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
@@ -299,7 +320,7 @@ impl Succession {
         let _ = consensus.0.raft.handle_transfer_leader(request).await;
         // Open the connections for this node's first entry as leader while the votes travel.
         let deadline = Instant::now() + ASK_TIMEOUT;
-        join_all(others.iter().map(|voter| self.ask(*voter, Lane::Entries, None, deadline))).await;
+        join_all(others.iter().map(|voter| self.ask_if_leader_gone(*voter, Lane::Entries, None, deadline))).await;
     }
 }
 
@@ -315,7 +336,7 @@ impl Consensus {
         let keyed = self.member(node).is_some_and(|member| member.keyed);
         let may_lead = self.elections()
             && self.is_verified()
-            && self.recognition().takes_part().is_ok()
+            && self.rollback_detector().check_not_suspended().is_ok()
             && self.voter_ids().contains(&node);
         Candidate { node, last, keyed, may_lead }
     }
@@ -323,11 +344,13 @@ impl Consensus {
     /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
     /// about to fire. The timers alone cannot keep that order, because each of them ends with the lease.
     pub(in crate::consensus) fn outranks_off_site_candidate(&self, from: u64, offered: Option<LogId>) -> bool {
-        let (own, turn) = (self.candidate(), self.timers().silence_max() + self.timers().heartbeat());
-        let is_better = own.keyed && own.may_lead && own.last >= offered && !self.wishes().drained.contains(&own.node);
+        let own = self.candidate();
+        let wait_per_rank = self.timers().silence_max() + self.timers().heartbeat();
+        let is_better =
+            own.keyed && own.may_lead && own.last >= offered && !self.leader_preference().drained.contains(&own.node);
         is_better
             && self.member(from).is_some_and(|member| !member.keyed)
-            && self.leader_heard().is_some_and(|heard| heard.elapsed() < turn)
+            && self.leader_heard_at().is_some_and(|heard| heard.elapsed() < wait_per_rank)
     }
 }
 
@@ -341,14 +364,14 @@ mod tests {
         Candidate { node, last, keyed: true, may_lead: true }
     }
 
-    fn order(witnesses: &[Candidate], voters: usize, wishes: &LeaderPreference) -> Vec<u64> {
-        let ranked = |one: &Candidate| Some((rank(one.node, witnesses, voters, wishes)?, one.node));
+    fn order(witnesses: &[Candidate], voters: usize, leader_preference: &LeaderPreference) -> Vec<u64> {
+        let ranked = |one: &Candidate| Some((rank(one.node, witnesses, voters, leader_preference)?, one.node));
         let order: BTreeMap<usize, u64> = witnesses.iter().filter_map(ranked).collect();
         order.into_values().collect()
     }
 
     #[test]
-    fn nobody_stands_before_a_majority_has_lost_the_leader() {
+    fn no_election_starts_before_a_majority_has_lost_the_leader() {
         let none = LeaderPreference::default();
         assert_eq!(order(&[witness(2, 9)], 3, &none), [0; 0]);
         assert_eq!(order(&[witness(2, 9)], 2, &none), [0; 0], "one of two is no majority");
@@ -366,9 +389,9 @@ mod tests {
         assert_eq!(order(&[witness(2, 7), witness(3, 9), witness(4, 8)], 5, &none), [3], "of five, three must vote");
         let paused = Candidate { may_lead: false, ..witness(2, 9) };
         assert_eq!(order(&[paused, witness(3, 9)], 3, &none), [3]);
-        let wishes = LeaderPreference { preferred: Some(3), drained: BTreeSet::new() };
-        assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &wishes), [3, 2]);
-        let wishes = LeaderPreference { preferred: None, drained: BTreeSet::from([3]) };
-        assert_eq!(order(&[keyless, witness(3, 9)], 3, &wishes), [2, 3], "drained: after all others");
+        let leader_preference = LeaderPreference { preferred: Some(3), drained: BTreeSet::new() };
+        assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &leader_preference), [3, 2]);
+        let leader_preference = LeaderPreference { preferred: None, drained: BTreeSet::from([3]) };
+        assert_eq!(order(&[keyless, witness(3, 9)], 3, &leader_preference), [2, 3], "drained: after all others");
     }
 }

@@ -58,7 +58,7 @@ impl TermInstant {
 struct RaftObservation {
     term: u64,
     leader: Option<u64>,
-    stands: bool,
+    is_candidate: bool,
     /// This node leads, and an entry of its term is committed.
     leads: bool,
 }
@@ -69,7 +69,7 @@ impl RaftObservation {
         Self {
             term: metrics.current_term,
             leader: metrics.current_leader,
-            stands: metrics.state == ServerState::Candidate,
+            is_candidate: metrics.state == ServerState::Candidate,
             leads: metrics.state == ServerState::Leader && committed == Some(metrics.current_term),
         }
     }
@@ -81,9 +81,9 @@ struct TenureTracker {
     /// The last leader that was seen, and its term.
     leader: Option<(u64, u64)>,
     /// Since when this node has stood for election without a leader.
-    stood: Option<Instant>,
+    candidate_since: Option<Instant>,
     /// The last term that was reported as a `Tenure`.
-    told: Option<u64>,
+    reported_term: Option<u64>,
 }
 
 impl TenureTracker {
@@ -98,11 +98,11 @@ impl TenureTracker {
         ends: LeadEndEvents,
     ) -> Option<Tenure> {
         if let Some(leader) = seen.leader.filter(|leader| *leader != node) {
-            *self = Self { leader: Some((leader, seen.term)), stood: None, ..*self };
-        } else if seen.stands {
-            self.stood.get_or_insert(now);
+            *self = Self { leader: Some((leader, seen.term)), candidate_since: None, ..*self };
+        } else if seen.is_candidate {
+            self.candidate_since.get_or_insert(now);
         }
-        if !seen.leads || self.told == Some(seen.term) {
+        if !seen.leads || self.reported_term == Some(seen.term) {
             return None;
         }
         let before = self.leader;
@@ -114,7 +114,7 @@ impl TenureTracker {
         let heard = heard.filter(|_| from_other.is_some());
         let since = match asked {
             Some(asked) => Some(asked.at),
-            None => heard.or(ends.passed_on.filter(of_last).map(|passed_on| passed_on.at)),
+            None => heard.or(ends.handover_began.filter(of_last).map(|handover_began| handover_began.at)),
         };
         let tenure = Tenure {
             term: seen.term,
@@ -122,10 +122,10 @@ impl TenureTracker {
             handed_over: asked.is_some(),
             detected: heard
                 .filter(|_| asked.is_none())
-                .map(|heard| dead.or(self.stood).unwrap_or(now).saturating_duration_since(heard)),
+                .map(|heard| dead.or(self.candidate_since).unwrap_or(now).saturating_duration_since(heard)),
             gap: since.map(|since| now.saturating_duration_since(since)),
         };
-        *self = Self { leader: Some((node, seen.term)), stood: None, told: Some(seen.term) };
+        *self = Self { leader: Some((node, seen.term)), candidate_since: None, reported_term: Some(seen.term) };
         Some(tenure)
     }
 }
@@ -134,22 +134,23 @@ impl TenureTracker {
 pub struct Tenures {
     consensus: Consensus,
     metrics: openraft::type_config::alias::WatchReceiverOf<crate::consensus::adapter::types::TypeConfig, Metrics>,
-    story: TenureTracker,
+    tracker: TenureTracker,
 }
 
 impl Tenures {
     pub fn watch(consensus: Consensus) -> Self {
         let metrics = consensus.0.raft.metrics();
-        Self { consensus, metrics, story: TenureTracker::default() }
+        Self { consensus, metrics, tracker: TenureTracker::default() }
     }
 
     /// The next term in which this node leads; `None` once Raft has stopped. Cancel safe.
     pub async fn next(&mut self) -> Option<Tenure> {
         loop {
             let seen = RaftObservation::of(&self.metrics.borrow_watched());
-            let (heard, ends) = (self.consensus.leader_heard(), self.consensus.0.transfers.ends());
+            let heard = self.consensus.leader_heard_at();
+            let ends = self.consensus.0.transfers.ends();
             let node = self.consensus.node();
-            if let Some(tenure) = self.story.observe(node, seen, Instant::now(), heard, ends) {
+            if let Some(tenure) = self.tracker.observe(node, seen, Instant::now(), heard, ends) {
                 return Some(tenure);
             }
             self.metrics.changed().await.ok()?;
@@ -163,11 +164,11 @@ impl Tenures {
 mod tests {
     use super::*;
 
-    const FOLLOWS: RaftObservation = RaftObservation { term: 4, leader: Some(2), stands: false, leads: false };
-    const STANDS: RaftObservation = RaftObservation { term: 5, leader: None, stands: true, leads: false };
-    const LEADS: RaftObservation = RaftObservation { term: 5, leader: Some(1), stands: false, leads: true };
+    const FOLLOWS: RaftObservation = RaftObservation { term: 4, leader: Some(2), is_candidate: false, leads: false };
+    const STANDS: RaftObservation = RaftObservation { term: 5, leader: None, is_candidate: true, leads: false };
+    const LEADS: RaftObservation = RaftObservation { term: 5, leader: Some(1), is_candidate: false, leads: true };
 
-    const NOTHING: LeadEndEvents = LeadEndEvents { asked: None, passed_on: None, found_dead: None };
+    const NOTHING: LeadEndEvents = LeadEndEvents { asked: None, handover_began: None, found_dead: None };
 
     fn after(start: Instant, ms: u64) -> Instant {
         start + Duration::from_millis(ms)
@@ -177,15 +178,18 @@ mod tests {
     fn an_election_is_measured_from_the_last_message() {
         let start = Instant::now();
         let heard = Some(after(start, 100));
-        let mut story = TenureTracker::default();
-        assert_eq!(story.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
-        assert_eq!(story.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
+        let mut tracker = TenureTracker::default();
+        assert_eq!(tracker.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
+        assert_eq!(tracker.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
         // A second election attempt does not move the detection time.
-        assert_eq!(story.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING), None);
+        assert_eq!(
+            tracker.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING),
+            None
+        );
         let leads = RaftObservation { term: 6, ..LEADS };
         let uncommitted = RaftObservation { leads: false, ..leads };
-        assert_eq!(story.observe(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
-        let tenure = story.observe(1, leads, after(start, 2_800), heard, NOTHING);
+        assert_eq!(tracker.observe(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
+        let tenure = tracker.observe(1, leads, after(start, 2_800), heard, NOTHING);
         let expected = Tenure {
             term: 6,
             from: Some(2),
@@ -194,9 +198,9 @@ mod tests {
             gap: Some(Duration::from_millis(2_700)),
         };
         assert_eq!(tenure, Some(expected));
-        assert_eq!(story.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
+        assert_eq!(tracker.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
         // The node is re-elected with no other leader in between, so there is no message to measure from.
-        let again = story.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
+        let again = tracker.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
         let expected = Tenure { term: 9, from: Some(1), handed_over: false, detected: None, gap: None };
         assert_eq!(again, Some(expected));
     }
@@ -204,18 +208,18 @@ mod tests {
     #[test]
     fn a_handover_is_measured_from_its_request() {
         let start = Instant::now();
-        let mut story = TenureTracker::default();
+        let mut tracker = TenureTracker::default();
         let asked = |term| LeadEndEvents { asked: Some(TermInstant { term, at: after(start, 300) }), ..NOTHING };
-        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = story.observe(1, LEADS, after(start, 340), Some(start), asked(4));
+        tracker.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = tracker.observe(1, LEADS, after(start, 340), Some(start), asked(4));
         let expected =
             Tenure { term: 5, from: Some(2), handed_over: true, detected: None, gap: Some(Duration::from_millis(40)) };
         assert_eq!(tenure, Some(expected));
 
         // The transfer request is from an older term, so this election is not a handover.
-        let mut story = TenureTracker::default();
-        story.observe(1, FOLLOWS, start, Some(start), asked(3));
-        let tenure = story.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
+        let mut tracker = TenureTracker::default();
+        tracker.observe(1, FOLLOWS, start, Some(start), asked(3));
+        let tenure = tracker.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
         assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detected.is_some())), Some((false, true)));
     }
 
@@ -224,28 +228,28 @@ mod tests {
     fn detection_time_ends_when_the_leaders_exit_is_found() {
         let start = Instant::now();
         let found = |term| LeadEndEvents { found_dead: Some(TermInstant { term, at: after(start, 30) }), ..NOTHING };
-        let mut story = TenureTracker::default();
-        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = story.observe(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
+        let mut tracker = TenureTracker::default();
+        tracker.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = tracker.observe(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
         assert_eq!((tenure.detected, tenure.gap), (Some(after(start, 30) - start), Some(after(start, 70) - start)));
         assert!(!tenure.handed_over);
 
         // The exit that was found belongs to a leader of an older term.
-        let mut story = TenureTracker::default();
-        story.observe(1, FOLLOWS, start, Some(start), found(3));
-        story.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
-        let tenure = story.observe(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
+        let mut tracker = TenureTracker::default();
+        tracker.observe(1, FOLLOWS, start, Some(start), found(3));
+        tracker.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
+        let tenure = tracker.observe(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
         assert_eq!(tenure.detected, Some(Duration::from_millis(1_600)));
     }
 
     #[test]
     fn failed_handover_is_measured_from_its_start() {
         let start = Instant::now();
-        let mut story = TenureTracker::default();
-        story.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
-        let ends = LeadEndEvents { passed_on: Some(TermInstant { term: 4, at: after(start, 500) }), ..NOTHING };
-        story.observe(1, STANDS, after(start, 1_800), None, ends);
-        let tenure = story.observe(1, RaftObservation { term: 6, ..LEADS }, after(start, 2_000), None, ends);
+        let mut tracker = TenureTracker::default();
+        tracker.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
+        let ends = LeadEndEvents { handover_began: Some(TermInstant { term: 4, at: after(start, 500) }), ..NOTHING };
+        tracker.observe(1, STANDS, after(start, 1_800), None, ends);
+        let tenure = tracker.observe(1, RaftObservation { term: 6, ..LEADS }, after(start, 2_000), None, ends);
         let gap = Some(Duration::from_millis(1_500));
         let expected = Tenure { term: 6, from: Some(1), handed_over: false, detected: None, gap };
         assert_eq!(tenure, Some(expected));
@@ -254,9 +258,9 @@ mod tests {
     #[test]
     fn node_that_never_heard_a_leader_reports_no_durations() {
         let start = Instant::now();
-        let mut story = TenureTracker::default();
-        story.observe(1, STANDS, start, None, NOTHING);
-        let tenure = story.observe(1, LEADS, after(start, 900), None, NOTHING);
+        let mut tracker = TenureTracker::default();
+        tracker.observe(1, STANDS, start, None, NOTHING);
+        let tenure = tracker.observe(1, LEADS, after(start, 900), None, NOTHING);
         let expected = Tenure { term: 5, from: None, handed_over: false, detected: None, gap: None };
         assert_eq!(tenure, Some(expected));
     }

@@ -20,7 +20,7 @@ const ROUNDING_MS: u64 = 2;
 type Clocks = [i64; 2];
 
 /// A message that can be abridged.
-pub(crate) trait Repeating: Clone + Default + PartialEq + Send + 'static {
+pub(crate) trait Abridgeable: Clone + Default + PartialEq + Send + 'static {
     /// Replaces the clocks, and returns the previous values.
     fn swap_clocks(&mut self, clocks: Clocks) -> Clocks;
 
@@ -39,21 +39,22 @@ pub(crate) trait Repeating: Clone + Default + PartialEq + Send + 'static {
 
 /// The compression state for one direction of a call. Sender and receiver update their copies identically.
 #[derive(Default)]
-pub(crate) struct Memory<M> {
+pub(crate) struct AbridgeState<M> {
     /// The last whole message, without its clocks and link reports.
     last: Option<M>,
     clocks: Clocks,
     links: BTreeMap<u64, LinkReport>,
 }
 
-impl<M: Repeating> Memory<M> {
+impl<M: Abridgeable> AbridgeState<M> {
     /// Returns the form of `message` to send. The message stays whole unless `may_abridge` is set.
     pub(crate) fn abridge(&mut self, message: M, may_abridge: bool) -> M {
         if message.is_unique() {
             return message;
         }
         let mut rest = message.clone();
-        let (clocks, links) = (rest.swap_clocks([0; 2]), rest.swap_links(Vec::new()));
+        let clocks = rest.swap_clocks([0; 2]);
+        let links = rest.swap_links(Vec::new());
         if !may_abridge || self.last.as_ref() != Some(&rest) {
             self.remember(Some(rest), clocks, &links);
             return message;
@@ -97,7 +98,8 @@ impl<M: Repeating> Memory<M> {
             age(known, age_ms.cast_unsigned(), *by_ms);
             links.push(known.clone());
         }
-        let (clocks, news) = ([0, 1].map(|at| self.clocks[at].wrapping_add(moved[at])), message.swap_links(Vec::new()));
+        let clocks = [0, 1].map(|at| self.clocks[at].wrapping_add(moved[at]));
+        let news = message.swap_links(Vec::new());
         self.remember(None, clocks, &news);
         links.extend(news);
         whole.swap_clocks(clocks);
@@ -138,7 +140,7 @@ fn aged_by(known: &LinkReport, report: &LinkReport) -> Option<i64> {
     (aged == *report).then_some(by_ms)
 }
 
-impl Repeating for AppendRequest {
+impl Abridgeable for AppendRequest {
     fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
     }
@@ -152,7 +154,7 @@ impl Repeating for AppendRequest {
     }
 }
 
-impl Repeating for AppendResponse {
+impl Abridgeable for AppendResponse {
     fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
     }
@@ -162,7 +164,7 @@ impl Repeating for AppendResponse {
     }
 }
 
-impl Repeating for HelloRequest {
+impl Abridgeable for HelloRequest {
     fn swap_clocks(&mut self, [_, round_trip_ms]: Clocks) -> Clocks {
         [0, replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
@@ -176,7 +178,7 @@ impl Repeating for HelloRequest {
     }
 }
 
-impl Repeating for HelloResponse {
+impl Abridgeable for HelloResponse {
     fn swap_clocks(&mut self, [now_ms, round_trip_ms]: Clocks) -> Clocks {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
@@ -218,7 +220,7 @@ mod tests {
 
     #[test]
     fn unchanged_hello_takes_only_a_few_bytes() {
-        let (mut memory, reports) = (Memory::default(), [(1, 0), (2, 0), (3, 0)]);
+        let (mut memory, reports) = (AbridgeState::default(), [(1, 0), (2, 0), (3, 0)]);
         let mut bytes = |second, may_abridge| memory.abridge(hello(second, 1, &reports), may_abridge).encoded_len();
         assert!(bytes(100, true) > 150 && bytes(101, true) <= 18 && bytes(102, false) > 150);
     }
@@ -230,7 +232,7 @@ mod tests {
         fn the_receiver_gets_every_message_as_it_was(
             messages in vec_of((0_u64..8, prop::collection::btree_map(1_u64..5, 0_u64..2, 0..5), 0..9), 1..40),
         ) {
-            let (mut sender, mut receiver) = (Memory::default(), Memory::default());
+            let (mut sender, mut receiver) = (AbridgeState::default(), AbridgeState::default());
             for (second, (leader, reports, may_abridge)) in (10..).zip(messages) {
                 let sent = hello(second, leader / 7, &Vec::from_iter(reports));
                 let mut received = receiver.restore(sender.abridge(sent.clone(), may_abridge > 0)).unwrap();
@@ -241,7 +243,7 @@ mod tests {
 
         #[test]
         fn any_steps_are_restored_or_refused(steps in vec_of(prop_oneof![0_i64..4, any::<i64>()], 1..12)) {
-            let (mut receiver, message) = (Memory::default(), HelloResponse { steps, ..HelloResponse::default() });
+            let (mut receiver, message) = (AbridgeState::default(), HelloResponse { steps, ..HelloResponse::default() });
             prop_assert!(receiver.restore(message.clone()).is_err());
             receiver.restore(hello(10, 1, &[(1, 0), (2, 0)])).unwrap();
             prop_assert!(receiver.restore(message).into_iter().all(|whole| whole.leader_id == 1));

@@ -27,7 +27,7 @@ struct Route {
     /// The previous value of `at`.
     before: Option<String>,
     /// The advertised address that the peer had at the last attempt.
-    said: Option<String>,
+    last_advertised: Option<String>,
     silent_since: Option<Instant>,
     tries: u32,
     not_before: Option<Instant>,
@@ -36,10 +36,10 @@ struct Route {
 impl Route {
     fn new(member: String) -> Self {
         let at = member.clone();
-        Self { member, at, before: None, said: None, silent_since: None, tries: 0, not_before: None }
+        Self { member, at, before: None, last_advertised: None, silent_since: None, tries: 0, not_before: None }
     }
 
-    fn go_to(&mut self, address: String) {
+    fn switch_address(&mut self, address: String) {
         let before = std::mem::replace(&mut self.at, address);
         self.before = Some(before);
         self.silent_since = None;
@@ -65,7 +65,7 @@ impl Routes {
             if route.member != *address {
                 route.member.clone_from(address);
                 if route.at != *address {
-                    route.go_to(address.clone());
+                    route.switch_address(address.clone());
                 }
             }
         }
@@ -82,19 +82,24 @@ impl Routes {
         elsewhere.map(|(peer, route)| (*peer, route.at.clone())).collect()
     }
 
-    /// Returns another address to try for `peer`, if an attempt is due. `said` is the address that the peer advertises.
-    pub(in crate::consensus) fn other(&mut self, peer: u64, said: Option<String>, now: Instant) -> Option<String> {
+    /// Returns another address to try for `peer`, if an attempt is due. `last_advertised` is the address that the peer advertises.
+    pub(in crate::consensus) fn other(
+        &mut self,
+        peer: u64,
+        last_advertised: Option<String>,
+        now: Instant,
+    ) -> Option<String> {
         let others: Vec<String> = self.known.values().map(|route| route.member.clone()).collect();
         let route = self.known.get_mut(&peer)?;
-        if said.is_some() && said != route.said {
+        if last_advertised.is_some() && last_advertised != route.last_advertised {
             // Try a newly advertised address at once.
             (route.tries, route.not_before) = (0, None);
-            route.said.clone_from(&said);
+            route.last_advertised.clone_from(&last_advertised);
         }
         if route.not_before.is_some_and(|not_before| now < not_before) {
             return None;
         }
-        let mut places = Vec::from_iter(said);
+        let mut places = Vec::from_iter(last_advertised);
         if route.silent_since.is_some_and(|since| now.saturating_duration_since(since) >= SILENT) {
             places.extend(self.hints.iter().cloned());
             places.push(route.member.clone());
@@ -121,7 +126,7 @@ impl Routes {
     /// Switches the calls to `peer` to the address where it was found.
     pub(in crate::consensus) fn found(&mut self, peer: u64, address: String) {
         if let Some(route) = self.known.get_mut(&peer).filter(|route| route.at != address) {
-            route.go_to(address);
+            route.switch_address(address);
         }
     }
 }
@@ -140,11 +145,15 @@ pub(in crate::consensus) struct RouteReport<'a> {
 /// How long a node must be unreachable for all peers before its advertised address is stored without proof.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 
-/// Whether the membership should store `said` as a node's address. It should if the node is reached there, or if the
+/// Whether the membership should store `last_advertised` as a node's address. It should if the node is reached there, or if the
 /// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
 /// some nodes can call, such as one on the local network, would cut off the rest.
-pub(in crate::consensus) fn has_moved(said: &str, calls_get_through: bool, sights: &[RouteReport<'_>]) -> bool {
-    let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(said);
+pub(in crate::consensus) fn has_moved(
+    last_advertised: &str,
+    calls_get_through: bool,
+    sights: &[RouteReport<'_>],
+) -> bool {
+    let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(last_advertised);
     if sights.iter().any(|sight| sight.reachable && !there(sight)) {
         return false;
     }
@@ -170,9 +179,10 @@ mod tests {
         let (mut routes, start) = (Routes::default(), Instant::now());
         routes.follow(&members(["a:1", "b:1", "c:1"]));
         assert_eq!(routes.other(2, Some("b:1".to_owned()), start), None, "it is called there");
-        let said = Some("x:1".to_owned());
-        let tries: Vec<u64> =
-            (0..100).filter(|second| routes.other(2, said.clone(), start + seconds(*second)).is_some()).collect();
+        let last_advertised = Some("x:1".to_owned());
+        let tries: Vec<u64> = (0..100)
+            .filter(|second| routes.other(2, last_advertised.clone(), start + seconds(*second)).is_some())
+            .collect();
         assert_eq!(tries, [0, 1, 3, 7, 15, 31, 61, 91]);
         assert_eq!(routes.other(2, Some("y:1".to_owned()), start + seconds(92)).as_deref(), Some("y:1"), "news");
         assert_eq!(routes.at(2), Some("b:1"), "nothing was found yet");

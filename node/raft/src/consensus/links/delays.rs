@@ -43,7 +43,7 @@ impl UsualDelay {
 
 /// How long each peer takes to answer this node's Hellos. A peer is listed from its first answer on, which also had to connect.
 #[derive(Default, Debug)]
-pub(super) struct AnswerTimes(BTreeMap<u64, Peer>);
+pub(super) struct ResponseTimes(BTreeMap<u64, Peer>);
 
 #[derive(Debug)]
 struct Peer {
@@ -52,8 +52,8 @@ struct Peer {
     awaited_since: Option<Instant>,
 }
 
-impl AnswerTimes {
-    pub(super) fn note_question(&mut self, peer: u64, now: Instant) {
+impl ResponseTimes {
+    pub(super) fn note_request(&mut self, peer: u64, now: Instant) {
         if let Some(peer) = self.0.get_mut(&peer) {
             peer.awaited_since.get_or_insert(now);
         }

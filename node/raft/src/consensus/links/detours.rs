@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::reachability::Link;
-use crate::transport::{Map, PeerChannels, Way};
+use crate::transport::{PeerChannels, RouteKind, TunnelMap};
 
 /// How long a node keeps its control connections after the last sign that it needs them.
 const NEEDED_FOR: Duration = Duration::from_secs(60);
@@ -18,7 +18,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(16);
 /// Direct calls that must succeed in a row before a working detour is given up.
 const SUCCESSES_MIN: u32 = 3;
 
-/// Computes this node's [`Map`] of relays and control connections from the link reports.
+/// Computes this node's [`TunnelMap`] of relays and control connections from the link reports.
 pub(in crate::consensus) struct DetourPlanner {
     node: u64,
     /// When another node last failed to call this node directly.
@@ -30,7 +30,12 @@ impl DetourPlanner {
         Self { node, needed: None }
     }
 
-    pub(in crate::consensus) fn map(&mut self, members: &BTreeMap<u64, String>, links: &[Link], now: Instant) -> Map {
+    pub(in crate::consensus) fn map(
+        &mut self,
+        members: &BTreeMap<u64, String>,
+        links: &[Link],
+        now: Instant,
+    ) -> TunnelMap {
         let node = self.node;
         // A suspended node reports nothing, so it may be unable to call this one without saying so.
         let may_fail = |link: &Link| link.from == node && link.reachable && has_no_link_reports(link.to, links);
@@ -47,7 +52,7 @@ impl DetourPlanner {
         } else {
             BTreeSet::new()
         };
-        Map { members: members.clone(), relays: relays(node, members, links), listens_at, ..Map::default() }
+        TunnelMap { members: members.clone(), relays: relays(node, members, links), listens_at, ..TunnelMap::default() }
     }
 }
 
@@ -76,39 +81,40 @@ fn has_no_link_reports(node: u64, links: &[Link]) -> bool {
 }
 
 /// The state of the search for a better route to one node.
-struct Trial {
+struct RouteSearch {
     due: Instant,
     pause: Duration,
     successes: u32,
 }
 
 /// Keeps moving connections from detours to better routes, until the future is dropped.
-pub(in crate::consensus) async fn leave_detours(channels: &PeerChannels) {
-    let mut trials: BTreeMap<u64, Trial> = BTreeMap::new();
+pub(in crate::consensus) async fn keep_improving_routes(channels: &PeerChannels) {
+    let mut trials: BTreeMap<u64, RouteSearch> = BTreeMap::new();
     loop {
         sleep(PAUSE_MIN).await;
-        let (detoured, now) = (channels.detoured(), Instant::now());
+        let detoured = channels.detoured();
+        let now = Instant::now();
         trials.retain(|node, _| detoured.contains_key(node));
         for node in detoured.keys() {
-            trials.entry(*node).or_insert(Trial { due: now, pause: PAUSE_MIN, successes: 0 });
+            trials.entry(*node).or_insert(RouteSearch { due: now, pause: PAUSE_MIN, successes: 0 });
         }
         let due = trials.iter_mut().filter(|(_, trial)| trial.due <= now);
         join_all(due.map(|(node, trial)| trial.run(channels, *node, &detoured[node]))).await;
     }
 }
 
-impl Trial {
+impl RouteSearch {
     async fn run(&mut self, channels: &PeerChannels, node: u64, address: &str) {
         if channels.answers_directly(node, address).await {
             self.successes += 1;
             if self.successes >= SUCCESSES_MIN {
-                channels.switch_to(node, Way::Direct);
+                channels.switch_to(node, RouteKind::Direct);
             }
             return;
         }
         *self = Self { due: Instant::now() + self.pause, pause: (self.pause * 2).min(PAUSE_MAX), successes: 0 };
         if channels.tunnels().listeners().contains(&node) {
-            channels.switch_to(node, Way::Reverse);
+            channels.switch_to(node, RouteKind::Reverse);
         }
     }
 }
@@ -121,7 +127,8 @@ mod tests {
     fn links(text: &str) -> Vec<Link> {
         let link = |word: &str| {
             let [from, how, to] = word.as_bytes() else { panic!("{word}") };
-            let way = [(b'<', Way::Reverse), (b'~', Way::Relayed(3))].into_iter().find(|(sign, _)| sign == how);
+            let way =
+                [(b'<', RouteKind::Reverse), (b'~', RouteKind::Relayed(3))].into_iter().find(|(sign, _)| sign == how);
             let (from, to, way) = ((from - b'0').into(), (to - b'0').into(), way.unwrap_or_default().1);
             Link { from, to, reachable: *how != b'x', way, lasting: Duration::ZERO, cut: false }
         };
@@ -134,9 +141,9 @@ mod tests {
 
     #[test]
     fn control_connections_go_only_to_callable_peers_and_only_while_needed() {
-        let (mut surveyor, start) = (DetourPlanner::new(1), Instant::now());
+        let (mut planner, start) = (DetourPlanner::new(1), Instant::now());
         let mut listens_at = |text, seconds| {
-            Vec::from_iter(surveyor.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
+            Vec::from_iter(planner.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
         };
         assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
         assert_eq!(listens_at("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);

@@ -13,10 +13,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Response, Status, Streaming};
 
-use super::abridge::Memory;
-use super::open_call::{Method, OpenCalls};
-use crate::consensus::adapter::convert::Affiliation;
-use crate::consensus::identity::recognition::Greeting;
+use super::abridge::AbridgeState;
+use super::open_call::{CallPool, StreamingMethod};
+use crate::consensus::adapter::convert::ClusterIdentity;
+use crate::consensus::identity::recognition::HelloExchange;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_store::storage::level::LEVEL_FIRST;
 
@@ -32,13 +32,13 @@ pub(in crate::consensus) struct HelloPayload {
 }
 
 impl HelloPayload {
-    /// Combines the rollback and clone checks in `greeting` with the link reports.
-    pub(in crate::consensus) fn of(greeting: &Greeting, links: Vec<LinkReport>) -> Self {
+    /// Combines the rollback and clone checks in `exchange` with the link reports.
+    pub(in crate::consensus) fn of(exchange: &HelloExchange, links: Vec<LinkReport>) -> Self {
         Self {
             links,
-            standing: greeting.standing.clone(),
-            objection: greeting.objection.clone(),
-            chain: greeting.chain.clone(),
+            standing: exchange.standing.clone(),
+            objection: exchange.objection.clone(),
+            chain: exchange.chain.clone(),
         }
     }
 }
@@ -46,10 +46,10 @@ impl HelloPayload {
 /// The streaming call that carries repeated Hellos.
 struct Hellos(ForwardServiceClient<Channel>);
 
-impl Method for Hellos {
+impl StreamingMethod for Hellos {
     type Request = HelloRequest;
     type Answer = HelloResponse;
-    type Memory = (Memory<HelloRequest>, Memory<HelloResponse>);
+    type Memory = (AbridgeState<HelloRequest>, AbridgeState<HelloResponse>);
 
     fn abridge((sent, _): &mut Self::Memory, request: HelloRequest) -> HelloRequest {
         sent.abridge(request, true)
@@ -59,7 +59,7 @@ impl Method for Hellos {
         received.restore(answer)
     }
 
-    async fn in_turn(
+    async fn open_stream(
         mut self,
         requests: ReceiverStream<HelloRequest>,
     ) -> Result<Response<Streaming<HelloResponse>>, Status> {
@@ -67,8 +67,14 @@ impl Method for Hellos {
     }
 }
 
-fn question(id: u64, us: Affiliation, newest_level: u32, told: HelloPayload, channels: &PeerChannels) -> HelloRequest {
-    let HelloPayload { links, standing, objection, chain } = told;
+fn hello_request(
+    id: u64,
+    us: ClusterIdentity,
+    newest_level: u32,
+    payload: HelloPayload,
+    channels: &PeerChannels,
+) -> HelloRequest {
+    let HelloPayload { links, standing, objection, chain } = payload;
     HelloRequest {
         header: Some(PeerHeader { standing, ..us.header(id) }),
         format_min: LEVEL_FIRST,
@@ -83,51 +89,52 @@ fn question(id: u64, us: Affiliation, newest_level: u32, told: HelloPayload, cha
 
 /// Sends one Hello to a node, whose certificate must carry the node's id. Returns `None` if no channel could be made, or if the
 /// node did not respond before the deadline.
-pub(in crate::consensus) async fn ask(
+pub(in crate::consensus) async fn send_hello(
     (id, address): (u64, &str),
-    us: Affiliation,
+    us: ClusterIdentity,
     newest_level: u32,
-    told: HelloPayload,
+    payload: HelloPayload,
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
     let mut client = ForwardServiceClient::new(channels.channel(id, address, Lane::Forward).ok()?);
-    let answer = timeout_at(deadline, client.hello(question(id, us, newest_level, told, channels))).await.ok()?;
+    let answer =
+        timeout_at(deadline, client.hello(hello_request(id, us, newest_level, payload, channels))).await.ok()?;
     Some(answer.map(Response::into_inner))
 }
 
 /// The open call to one peer.
 #[derive(Default)]
-struct Greetings {
-    calls: OpenCalls<Hellos>,
+struct HelloCall {
+    calls: CallPool<Hellos>,
     /// Whether the node itself sent the last response. A temporary relay may respond instead, and accepts no streaming calls.
     is_node: AtomicBool,
 }
 
-/// As [`ask`], but reuses a streaming call, for a node that gets a Hello every second.
-pub(in crate::consensus) async fn ask_again(
+/// As [`send_hello`], but reuses a streaming call, for a node that gets a Hello every second.
+pub(in crate::consensus) async fn send_hello_on_stream(
     (id, address): (u64, &str),
-    us: Affiliation,
+    us: ClusterIdentity,
     newest_level: u32,
-    told: HelloPayload,
+    payload: HelloPayload,
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
-    let (channel, kept) = channels.channel_keeping::<Greetings>(id, address, Lane::Forward).ok()?;
+    let (channel, kept) = channels.channel_with_state::<HelloCall>(id, address, Lane::Forward).ok()?;
     let answer = if kept.is_node.swap(false, Ordering::Relaxed) {
-        let question = question(id, us, newest_level, told, channels);
+        let question = hello_request(id, us, newest_level, payload, channels);
         timeout_at(deadline, kept.calls.ask(Hellos(ForwardServiceClient::new(channel)), question)).await.ok()?
     } else {
-        ask((id, address), us, newest_level, told, channels, deadline).await?
+        send_hello((id, address), us, newest_level, payload, channels, deadline).await?
     };
     kept.is_node.store(answer.as_ref().is_ok_and(|answer| !answer.only_relays), Ordering::Relaxed);
     Some(answer)
 }
 
 /// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `time_max`.
-pub(in crate::consensus) async fn ask_all(
+pub(in crate::consensus) async fn send_hello_to_all(
     nodes: Vec<(u64, String)>,
-    us: Affiliation,
+    us: ClusterIdentity,
     newest_level: u32,
     tell: impl Fn(u64) -> HelloPayload,
     channels: &PeerChannels,
@@ -136,9 +143,10 @@ pub(in crate::consensus) async fn ask_all(
     let deadline = Instant::now() + time_max;
     let mut calls = JoinSet::new();
     for (id, address) in nodes.into_iter().filter(|(id, _)| *id != us.node) {
-        let (channels, told) = (channels.clone(), tell(id));
+        let channels = channels.clone();
+        let payload = tell(id);
         calls.spawn(async move {
-            let answer = ask((id, &address), us, newest_level, told, &channels, deadline).await?;
+            let answer = send_hello((id, &address), us, newest_level, payload, &channels, deadline).await?;
             Some((id, answer))
         });
     }

@@ -13,13 +13,13 @@ use tokio::time::sleep;
 use tonic::Code;
 
 use super::addresses::Routes;
-use super::detours::{DetourPlanner, leave_detours};
+use super::detours::{DetourPlanner, keep_improving_routes};
 use super::hello::{self, HelloPayload};
 use super::reachability::CALL_TIME_MAX;
-use crate::consensus::adapter::convert::{self, Affiliation};
+use crate::consensus::adapter::convert::{self, ClusterIdentity};
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::{MemberStatus, Status};
-use crate::transport::{Lane, Map, PeerChannels, Way};
+use crate::transport::{Lane, PeerChannels, RouteKind, TunnelMap};
 
 /// Interval between two Hellos to one peer.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -52,7 +52,7 @@ impl PeerAddresses {
     ///
     /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
     /// behind NAT the rest of the log arrives only through that relay. So the seeds count until a membership names this node.
-    fn around(&self, node: u64, members: BTreeMap<u64, String>) -> (BTreeMap<u64, String>, Vec<String>) {
+    fn peers_and_hints(&self, node: u64, members: BTreeMap<u64, String>) -> (BTreeMap<u64, String>, Vec<String>) {
         let seeds = if members.contains_key(&node) { BTreeMap::new() } else { self.seeds.clone() };
         let hints = self.hints.iter().chain(seeds.values()).cloned().collect();
         (seeds.into_iter().chain(members).collect(), hints)
@@ -60,12 +60,12 @@ impl PeerAddresses {
 }
 
 /// Sends Hellos to the peers and searches for silent peers, for as long as the node runs. The future may be dropped at any time.
-pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
-    tokio::join!(greet_all(consensus, us, channels.clone(), about), leave_detours(&channels));
+pub async fn watch_links(consensus: Consensus, us: ClusterIdentity, channels: PeerChannels, about: PeerAddresses) {
+    tokio::join!(keep_sending_hellos(consensus, us, channels.clone(), about), keep_improving_routes(&channels));
 }
 
-async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
-    let mut surveyor = DetourPlanner::new(us.node);
+async fn keep_sending_hellos(consensus: Consensus, us: ClusterIdentity, channels: PeerChannels, about: PeerAddresses) {
+    let mut planner = DetourPlanner::new(us.node);
     let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut under_way = BTreeSet::new();
     let mut routes = Routes::default();
@@ -83,13 +83,14 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
                 Err(_) => under_way.clear(),
             }
         }
-        let (status, now) = (consensus.status(), Instant::now());
+        let status = consensus.status();
+        let now = Instant::now();
         let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
         consensus.0.pace.learners.follow(learners, tokio::time::Instant::now());
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
         consensus.chains().follow(voters.collect(), |node| status.member(node).is_some());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
-        let (members, hints) = about.around(status.node, status.members.iter().map(member).collect());
+        let (members, hints) = about.peers_and_hints(status.node, status.members.iter().map(member).collect());
         let is_new = status.member(status.node).is_none();
         routes.hints.clone_from(&hints);
         routes.follow(&members);
@@ -102,13 +103,15 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
             channels.send_to(*peer, at);
         }
         let known = links.links(&[], now);
-        let mut map = surveyor.map(&called_at, &known, tokio::time::Instant::now());
+        let mut map = planner.map(&called_at, &known, tokio::time::Instant::now());
         if !known.iter().any(|link| link.from == status.node && link.is_direct()) {
             map.hints = hints;
         }
         // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
         let mut greeted = &channels.tunnels().listeners() | &map.listens_at;
-        channels.tunnels().follow(Map { is_suspended: consensus.recognition().suspension().is_some(), ..map });
+        channels
+            .tunnels()
+            .follow(TunnelMap { is_suspended: consensus.rollback_detector().suspension().is_some(), ..map });
         greeted.extend(if is_new { members.into_keys().collect() } else { callees(&status) });
         links.retain_own(&greeted);
         for peer in greeted {
@@ -116,7 +119,7 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
             // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
             if under_way.insert(peer) {
                 let other = routes.other(peer, links.advertised_address(peer, now), now);
-                calls.spawn(greet(consensus.clone(), us, channels.clone(), (peer, at), other));
+                calls.spawn(probe_peer(consensus.clone(), us, channels.clone(), (peer, at), other));
             }
         }
         sleep(if consensus.knows_majority_of_clocks() { PAUSE } else { PAUSE_AT_FIRST }).await;
@@ -132,28 +135,29 @@ struct HelloOutcome {
 }
 
 /// Sends a Hello to a peer's current address and, concurrently, to the `other` address where the peer may be.
-async fn greet(
+async fn probe_peer(
     consensus: Consensus,
-    us: Affiliation,
+    us: ClusterIdentity,
     channels: PeerChannels,
     (peer, at): (u64, String),
     other: Option<String>,
 ) -> HelloOutcome {
     let links = consensus.reachability();
     let is_led = || consensus.status().leader.is_some();
-    let greeting = consensus.recognition().greet_with(consensus.chains(), peer, is_led()).await;
-    let (sent, newest) = (Instant::now(), consensus.levels().newest());
-    let told = || HelloPayload::of(&greeting, convert::wire_links(links.reports_for_peer(peer, sent)));
+    let exchange = consensus.rollback_detector().prepare_hello_with_digest(consensus.chains(), peer, is_led()).await;
+    let sent = Instant::now();
+    let newest = consensus.levels().newest();
+    let payload = || HelloPayload::of(&exchange, convert::wire_links(links.reports_for_peer(peer, sent)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
-    let apart = channels.apart();
+    let apart = channels.direct_only();
     let elsewhere = async {
         let other = other?;
-        let answer = hello::ask((peer, &other), us, newest, told(), &apart, deadline).await?.ok()?;
+        let answer = hello::send_hello((peer, &other), us, newest, payload(), &apart, deadline).await?.ok()?;
         Some((other, answer))
     };
     let here = async {
-        links.answer_times().note_question(peer, sent.into());
-        let answer = hello::ask_again((peer, &at), us, newest, told(), &channels, deadline).await;
+        links.answer_times().note_request(peer, sent.into());
+        let answer = hello::send_hello_on_stream((peer, &at), us, newest, payload(), &channels, deadline).await;
         if let Some(Ok(answer)) = &answer {
             links.answer_times().note_answer(peer, Instant::now().into());
             consensus.round_trips().note(peer, sent.elapsed());
@@ -166,7 +170,7 @@ async fn greet(
         consensus.incarnations().learn(refusal);
     }
     let (mut answer, found) = match elsewhere {
-        Some((found, there)) if takes_part(&there) && may_follow(peer, answer.as_ref(), &found) => {
+        Some((found, there)) if is_not_suspended(&there) && should_switch_address(peer, answer.as_ref(), &found) => {
             tracing::info!(node = peer, address = found, before = at, "a node is called at another address");
             (Some(there), Some(found))
         }
@@ -174,16 +178,16 @@ async fn greet(
     };
     let mut learns = false;
     if let Some(answer) = &mut answer {
-        learns = takes_part(answer);
-        consensus.recognition().compare(consensus.chains(), &greeting, answer).await;
-        consensus.recognition().answered(greeting, answer, is_led()).await;
+        learns = is_not_suspended(answer);
+        consensus.rollback_detector().compare(consensus.chains(), &exchange, answer).await;
+        consensus.rollback_detector().on_hello_response(exchange, answer, is_led()).await;
     }
     let now = Instant::now();
     let answered = answer.is_some();
-    let way = if found.is_some() { Way::Direct } else { channels.way(peer, Lane::Forward) };
-    links.note_way(peer, answered.then_some(way), now);
+    let way = if found.is_some() { RouteKind::Direct } else { channels.way(peer, Lane::Forward) };
+    links.note_route(peer, answered.then_some(way), now);
     if let Some(answer) = answer {
-        consensus.0.assurance.note_greeted(peer, &answer);
+        consensus.0.quorum_tracker.note_hello_response(peer, &answer);
         consensus.note_fitness(peer, &answer);
         if learns {
             links.learn(convert::links(answer.links), consensus.round_trips().sent_at(peer, now));
@@ -199,17 +203,17 @@ async fn greet(
 
 /// Whether the responder is not suspended. A rolled-back copy responds with the node's certificate too, perhaps at the node's
 /// former address.
-fn takes_part(answer: &HelloResponse) -> bool {
+fn is_not_suspended(answer: &HelloResponse) -> bool {
     !answer.standing.as_ref().is_some_and(|standing| standing.suspended)
 }
 
 /// Whether to switch to the address `found`, where the peer also responds. `answer` is the response from its current address.
 /// While the peer responds there, even with a refusal, the server at `found` may be a clone. The two are the same server only if
 /// the peer itself advertises `found`.
-fn may_follow(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, found: &str) -> bool {
+fn should_switch_address(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, found: &str) -> bool {
     match answer {
         None => true,
-        Some(Ok(here)) if !takes_part(here) => true,
+        Some(Ok(here)) if !is_not_suspended(here) => true,
         Some(Ok(here)) => here.links.iter().any(|report| report.node_id == peer && report.address == found),
         // `Unavailable` means that nothing listens there, or that the certificate is another node's. Any other refusal comes from
         // the peer.
@@ -225,11 +229,11 @@ mod tests {
     fn a_new_node_keeps_its_relay_while_it_replays_earlier_memberships() {
         let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
         let about = PeerAddresses { seeds: members(&["unit:1", "relay:1"]), ..PeerAddresses::default() };
-        assert_eq!(about.around(3, members(&[])).0, about.seeds);
-        assert_eq!(about.around(3, members(&["unit:1"])).0, about.seeds, "the founder was alone");
-        assert!(about.around(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
+        assert_eq!(about.peers_and_hints(3, members(&[])).0, about.seeds);
+        assert_eq!(about.peers_and_hints(3, members(&["unit:1"])).0, about.seeds, "the founder was alone");
+        assert!(about.peers_and_hints(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
         let joined = members(&["unit:1", "later:1", "own:1"]);
-        assert_eq!(about.around(3, joined.clone()), (joined, Vec::new()));
+        assert_eq!(about.peers_and_hints(3, joined.clone()), (joined, Vec::new()));
     }
 
     // A clone runs at address x and advertises x. The original at address a does not advertise x.
@@ -244,16 +248,22 @@ mod tests {
             let links = vec![report(1, "x:1"), report(2, address)];
             Ok(HelloResponse { links, ..HelloResponse::default() })
         };
-        assert!(may_follow(2, None, "x:1"), "it is silent where it was");
-        assert!(!may_follow(2, Some(&says("a:1")), "x:1"));
-        assert!(!may_follow(2, Some(&says("")), "x:1"), "an older program");
-        assert!(may_follow(2, Some(&says("x:1")), "x:1"), "both are one machine, and the new name works already");
+        assert!(should_switch_address(2, None, "x:1"), "it is silent where it was");
+        assert!(!should_switch_address(2, Some(&says("a:1")), "x:1"));
+        assert!(!should_switch_address(2, Some(&says("")), "x:1"), "an older program");
+        assert!(
+            should_switch_address(2, Some(&says("x:1")), "x:1"),
+            "both are one machine, and the new name works already"
+        );
         let old_copy = plantao_proto::peer::v1::Standing { suspended: true, ..Default::default() };
         let old_copy = says("a:1").map(|answer: HelloResponse| HelloResponse { standing: Some(old_copy), ..answer });
-        assert!(may_follow(2, Some(&old_copy), "x:1"), "the machine there takes no part");
-        assert!(!old_copy.is_ok_and(|answer| takes_part(&answer)));
+        assert!(should_switch_address(2, Some(&old_copy), "x:1"), "the machine there takes no part");
+        assert!(!old_copy.is_ok_and(|answer| is_not_suspended(&answer)));
         let refusal = |code| Err(tonic::Status::new(code, "no"));
-        assert!(!may_follow(2, Some(&refusal(Code::FailedPrecondition)), "x:1"));
-        assert!(may_follow(2, Some(&refusal(Code::Unavailable)), "x:1"), "another machine has the address now");
+        assert!(!should_switch_address(2, Some(&refusal(Code::FailedPrecondition)), "x:1"));
+        assert!(
+            should_switch_address(2, Some(&refusal(Code::Unavailable)), "x:1"),
+            "another machine has the address now"
+        );
     }
 }

@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
 /// A streaming RPC that gives one answer for each request.
-pub(in crate::consensus) trait Method: Send {
+pub(in crate::consensus) trait StreamingMethod: Send {
     type Request: Send + 'static;
     type Answer: Send + 'static;
     /// The state that one call keeps between messages, to abridge requests and restore responses.
@@ -32,25 +32,25 @@ pub(in crate::consensus) trait Method: Send {
     }
 
     /// Opens the stream, which yields one response for each request, in order.
-    fn in_turn(
+    fn open_stream(
         self,
         requests: ReceiverStream<Self::Request>,
     ) -> impl Future<Output = Result<Response<Streaming<Self::Answer>>, Status>> + Send;
 }
 
 /// An open call, which carries one request at a time.
-struct Call<M: Method> {
+struct Call<M: StreamingMethod> {
     requests: mpsc::Sender<M::Request>,
     answers: Streaming<M::Answer>,
     memory: M::Memory,
 }
 
-impl<M: Method> Call<M> {
+impl<M: StreamingMethod> Call<M> {
     async fn begin(method: M, first: M::Request) -> Result<Self, Status> {
         let ((requests, queue), mut memory) = (mpsc::channel(1), M::Memory::default());
         // Queue the first request before opening the call, so that it is sent with the call's headers.
         requests.send(M::abridge(&mut memory, first)).await.map_err(|_| ended())?;
-        let answers = method.in_turn(ReceiverStream::new(queue)).await?.into_inner();
+        let answers = method.open_stream(ReceiverStream::new(queue)).await?.into_inner();
         Ok(Self { requests, answers, memory })
     }
 
@@ -67,15 +67,15 @@ fn ended() -> Status {
 
 /// A pool of open calls. It grows to the largest number of concurrent requests, and later requests reuse its calls. It
 /// is stored with the channel that the calls use.
-pub(in crate::consensus) struct OpenCalls<M: Method>(Mutex<Vec<Call<M>>>);
+pub(in crate::consensus) struct CallPool<M: StreamingMethod>(Mutex<Vec<Call<M>>>);
 
-impl<M: Method> Default for OpenCalls<M> {
+impl<M: StreamingMethod> Default for CallPool<M> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<M: Method> OpenCalls<M> {
+impl<M: StreamingMethod> CallPool<M> {
     /// Sends a request over an idle call, or over a new one, and waits for the response. Dropping the future ends that call, so a
     /// late response is never mistaken for the response to a later request.
     pub(in crate::consensus) async fn ask(&self, method: M, request: M::Request) -> Result<M::Answer, Status> {
@@ -189,7 +189,7 @@ mod tests {
     }
 
     async fn ask(
-        appends: &OpenCalls<RaftClient>,
+        appends: &CallPool<RaftClient>,
         client: &RaftServiceClient<Channel>,
         now_ms: i64,
     ) -> Result<i64, Code> {
@@ -203,7 +203,7 @@ mod tests {
     #[tokio::test]
     async fn requests_share_a_call_until_one_fails() {
         let (peer, client) = serve();
-        let appends = OpenCalls::<RaftClient>::default();
+        let appends = CallPool::<RaftClient>::default();
         for now_ms in 1..=20 {
             assert_eq!(ask(&appends, &client, now_ms).await, Ok(now_ms));
         }
@@ -217,7 +217,7 @@ mod tests {
     #[tokio::test]
     async fn response_to_a_cancelled_request_is_not_given_to_the_next_request() {
         let (peer, client) = serve();
-        let appends = OpenCalls::<RaftClient>::default();
+        let appends = CallPool::<RaftClient>::default();
         assert_eq!(ask(&appends, &client, 1).await, Ok(1));
         let all = peer.permits.forget_permits(100);
         assert!(timeout(Duration::from_millis(50), ask(&appends, &client, 2)).await.is_err());

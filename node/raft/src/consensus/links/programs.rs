@@ -7,7 +7,7 @@ use std::time::Duration;
 use plantao_proto::peer::v1::HelloResponse;
 
 use super::hello::{self, HelloPayload};
-use crate::consensus::adapter::convert::Affiliation;
+use crate::consensus::adapter::convert::ClusterIdentity;
 use crate::transport::PeerChannels;
 
 /// Timeout for one round of requests to all nodes.
@@ -17,7 +17,7 @@ const VERSION_BYTES_MAX: usize = 64;
 
 /// The version and the format levels of one node's program.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Program {
+pub struct NodeVersion {
     /// The version that the node reports, truncated to 64 bytes.
     pub version: String,
     /// The oldest format level that the program reads.
@@ -29,7 +29,7 @@ pub struct Program {
     pub suspended: bool,
 }
 
-impl Program {
+impl NodeVersion {
     fn of(answer: HelloResponse) -> Self {
         let HelloResponse { mut version, format_min, format_max, applied_index, standing, .. } = answer;
         let mut end = version.len().min(VERSION_BYTES_MAX);
@@ -43,14 +43,15 @@ impl Program {
 }
 
 /// Asks each node for its version and format levels. The result omits nodes that do not respond under their own id within 3 s.
-pub async fn ask_programs(
+pub async fn fetch_versions(
     nodes: Vec<(u64, String)>,
-    us: Affiliation,
+    us: ClusterIdentity,
     newest: u32,
     channels: &PeerChannels,
-) -> BTreeMap<u64, Program> {
-    let answers = hello::ask_all(nodes, us, newest, |_| HelloPayload::default(), channels, ASK_TIME_MAX).await;
-    answers.into_iter().filter_map(|(id, answer)| Some((id, Program::of(answer.ok()?)))).collect()
+) -> BTreeMap<u64, NodeVersion> {
+    let answers =
+        hello::send_hello_to_all(nodes, us, newest, |_| HelloPayload::default(), channels, ASK_TIME_MAX).await;
+    answers.into_iter().filter_map(|(id, answer)| Some((id, NodeVersion::of(answer.ok()?)))).collect()
 }
 
 #[cfg(test)]
@@ -60,7 +61,7 @@ mod tests {
     #[test]
     fn reported_version_is_truncated() {
         let version = "é".repeat(100);
-        let program = Program::of(HelloResponse { version, format_min: 1, format_max: 7, ..Default::default() });
+        let program = NodeVersion::of(HelloResponse { version, format_min: 1, format_max: 7, ..Default::default() });
         assert_eq!((program.version.len(), program.oldest, program.newest), (64, 1, 7));
     }
 }

@@ -18,8 +18,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::addresses::{RouteReport, has_moved};
-use super::delays::AnswerTimes;
-use crate::transport::Way;
+use super::delays::ResponseTimes;
+use crate::transport::RouteKind;
 use plantao_node_base::config::address;
 
 /// How long a link must have been down to be called cut.
@@ -40,19 +40,19 @@ const RECENT_CHANGE_WINDOW: Duration = Duration::from_secs(3);
 
 /// Whether and how one node reaches another, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Reach {
+struct PeerReachability {
     /// `None` while calls to the peer fail.
-    way: Option<Way>,
+    way: Option<RouteKind>,
     since: Instant,
 }
 
 /// One node's report on its own calls.
 #[derive(Clone, Debug)]
 struct Report {
-    made: Instant,
+    made_at: Instant,
     /// The address that the reporting node advertises.
     address: Option<String>,
-    peers: BTreeMap<u64, Reach>,
+    peers: BTreeMap<u64, PeerReachability>,
     /// Peers that the reporting node reaches at an address other than the one in the membership.
     elsewhere: BTreeMap<u64, String>,
     /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
@@ -70,23 +70,23 @@ impl Report {
         working.map(|reach| now.saturating_duration_since(reach.since)).max().unwrap_or_default()
     }
 
-    fn new(made: Instant) -> Self {
+    fn new(made_at: Instant) -> Self {
         Self {
-            made,
+            made_at,
             address: None,
             peers: BTreeMap::new(),
             elsewhere: BTreeMap::new(),
             last_relays: BTreeMap::new(),
             has_undelivered: false,
             offers: 0,
-            offered_at: made,
+            offered_at: made_at,
         }
     }
 }
 
 /// A link report as nodes exchange it. It holds durations instead of times, because clocks differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Told {
+pub struct LinkReport {
     /// The node that made the report.
     pub node: u64,
     pub age: Duration,
@@ -95,7 +95,7 @@ pub struct Told {
     /// For each peer: its id, whether calls to it succeed, and how long that had been so when the report was made.
     pub peers: Vec<(u64, bool, Duration)>,
     /// The route to each peer that is reachable, but not directly.
-    pub detours: BTreeMap<u64, Way>,
+    pub detours: BTreeMap<u64, RouteKind>,
     /// Peers that the node reaches at an address other than the one in the membership, each with that address.
     pub elsewhere: Vec<(u64, String)>,
     /// The node's outbox holds work that has not been delivered to the cluster.
@@ -112,7 +112,7 @@ pub struct Link {
     /// Whether `to` responds over any route.
     pub reachable: bool,
     /// The route over which `to` responds.
-    pub way: Way,
+    pub way: RouteKind,
     /// How long the link has been in this state.
     pub lasting: Duration,
     /// The two nodes have lost the link between them, although neither is down. The module comment has the exact rule.
@@ -122,7 +122,7 @@ pub struct Link {
 impl Link {
     /// Whether `to` responds to calls to its own address.
     pub fn is_direct(&self) -> bool {
-        self.reachable && self.way == Way::Direct
+        self.reachable && self.way == RouteKind::Direct
     }
 }
 
@@ -132,10 +132,10 @@ pub struct Reachability {
     node: u64,
     reports: Arc<Mutex<BTreeMap<u64, Report>>>,
     /// Counts the Hellos to each peer.
-    turns: Arc<Mutex<BTreeMap<u64, u64>>>,
+    hello_counts: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// The IP address from which each peer's last Hello came.
     sources: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
-    answer_times: Arc<Mutex<AnswerTimes>>,
+    answer_times: Arc<Mutex<ResponseTimes>>,
 }
 
 impl Reachability {
@@ -144,7 +144,7 @@ impl Reachability {
         Self {
             node,
             reports: Arc::default(),
-            turns: Arc::default(),
+            hello_counts: Arc::default(),
             sources: Arc::default(),
             answer_times: Arc::default(),
         }
@@ -152,17 +152,17 @@ impl Reachability {
 
     /// Records whether `peer` responded to a direct call from this node.
     pub fn note(&self, peer: u64, reachable: bool, now: Instant) {
-        self.note_way(peer, reachable.then_some(Way::Direct), now);
+        self.note_route(peer, reachable.then_some(RouteKind::Direct), now);
     }
 
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
-    pub(in crate::consensus) fn note_way(&self, peer: u64, way: Option<Way>, now: Instant) {
+    pub(in crate::consensus) fn note_route(&self, peer: u64, way: Option<RouteKind>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
         let known = own.peers.get(&peer);
         if known.is_none_or(|known| known.way != way) && (known.is_some() || own.peers.len() < NODES_MAX) {
-            own.peers.insert(peer, Reach { way, since: now });
-            match way.map(Way::relay) {
+            own.peers.insert(peer, PeerReachability { way, since: now });
+            match way.map(RouteKind::relay) {
                 Some(Some(relay)) => drop(own.last_relays.insert(peer, relay)),
                 Some(None) => drop(own.last_relays.remove(&peer)),
                 None => {}
@@ -201,7 +201,7 @@ impl Reachability {
     pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let age = |report: &Report| {
-            now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made })
+            now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made_at })
         };
         reports.get(&node).map(|report| (report.offers, age(report)))
     }
@@ -215,85 +215,87 @@ impl Reachability {
         let mut sources = self.sources.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let way = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.way;
-        sources.retain(|peer, _| way(peer) == Some(Way::Direct));
+        sources.retain(|peer, _| way(peer) == Some(RouteKind::Direct));
         sources
     }
 
     /// Returns the address that `node` advertises, unless its report has expired.
     pub(in crate::consensus) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_fresh = |report: &&Report| node == self.node || now <= report.made + REPORT_AGE_MAX;
+        let is_fresh = |report: &&Report| node == self.node || now <= report.made_at + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
     }
 
     /// Returns the members whose address has changed, each with the new address that a leader may commit. See `addresses`.
     pub fn moved<'a>(&self, members: impl Iterator<Item = (u64, &'a str)>, now: Instant) -> BTreeMap<u64, String> {
         let young = self.fresh_reports(now);
-        let fresh = |report: &Report| now.saturating_duration_since(report.made) <= CUT_AFTER;
+        let fresh = |report: &Report| now.saturating_duration_since(report.made_at) <= CUT_AFTER;
         let members: Vec<_> = members.collect();
         let is_alone = members.len() == 1;
         let moved = members.into_iter().filter_map(|(node, known)| {
-            let said = young.get(&node)?.address.as_deref().filter(|said| *said != known)?;
+            let advertised = young.get(&node)?.address.as_deref().filter(|advertised| *advertised != known)?;
             let others = young.iter().filter(|(from, report)| **from != node && fresh(report));
             let sights = others.filter_map(|(_, report)| {
                 let reach = report.peers.get(&node)?;
                 let lasting = now.saturating_duration_since(reach.since);
                 let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
                 // A detour says nothing about an address.
-                Some(RouteReport { reachable: reach.way == Some(Way::Direct), lasting, elsewhere })
+                Some(RouteReport { reachable: reach.way == Some(RouteKind::Direct), lasting, elsewhere })
             });
             let is_us = node == self.node;
             let is_detoured = young
                 .values()
                 .any(|report| fresh(report) && report.peers.get(&node).is_some_and(|it| it.way.is_some()));
-            let moved = (is_us && is_alone) || has_moved(said, is_us || is_detoured, &sights.collect::<Vec<_>>());
-            moved.then(|| (node, said.to_owned()))
+            let moved = (is_us && is_alone) || has_moved(advertised, is_us || is_detoured, &sights.collect::<Vec<_>>());
+            moved.then(|| (node, advertised.to_owned()))
         });
         moved.collect()
     }
 
     /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
-    pub fn learn(&self, told: Vec<Told>, now: Instant) {
+    pub fn learn(&self, link_report: Vec<LinkReport>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        for Told { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
-            told.into_iter().take(NODES_MAX)
+        for LinkReport { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
+            link_report.into_iter().take(NODES_MAX)
         {
-            let Some(made) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
+            let Some(made_at) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
                 continue;
             };
             let news = match reports.get(&node) {
-                Some(known) => known.made < made,
+                Some(known) => known.made_at < made_at,
                 None => reports.len() < NODES_MAX,
             };
             if news {
                 let peers = peers.into_iter().take(NODES_MAX).filter_map(|(peer, reachable, lasting)| {
                     let way = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
-                    Some((peer, Reach { way, since: made.checked_sub(lasting)? }))
+                    Some((peer, PeerReachability { way, since: made_at.checked_sub(lasting)? }))
                 });
                 let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
                 let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
                 let address = address.filter(|at| address::check(at).is_ok());
-                reports
-                    .insert(node, Report { address, peers, elsewhere, has_undelivered, offers, ..Report::new(made) });
+                reports.insert(
+                    node,
+                    Report { address, peers, elsewhere, has_undelivered, offers, ..Report::new(made_at) },
+                );
             }
         }
     }
 
     /// Returns this node's own report and all unexpired reports of other nodes.
-    pub fn tell(&self, now: Instant) -> Vec<Told> {
-        Self::told(self.fresh_reports(now), now)
+    pub fn all_reports(&self, now: Instant) -> Vec<LinkReport> {
+        Self::to_link_reports(self.fresh_reports(now), now)
     }
 
     /// Returns the reports for the next Hello to `peer`. Sending all of them each time would make a voter's traffic quadratic in
     /// the members.
-    pub fn reports_for_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
+    pub fn reports_for_peer(&self, peer: u64, now: Instant) -> Vec<LinkReport> {
         let mut reports = self.fresh_reports(now);
         if reports.len() as u64 > REPORT_ROTATION_HELLOS {
-            let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
-            turns.retain(|peer, _| reports.contains_key(peer));
+            let mut hello_counts = self.hello_counts.lock().unwrap_or_else(PoisonError::into_inner);
+            hello_counts.retain(|peer, _| reports.contains_key(peer));
             // A peer without a report has just appeared and knows nothing yet, so it gets all reports.
             if reports.contains_key(&peer) {
-                let turn = *turns.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
+                let turn = *hello_counts.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
                 reports.retain(|node, report| {
                     let is_news = report.peers.values().any(|reach| now < reach.since + RECENT_CHANGE_WINDOW);
                     *node == self.node
@@ -302,24 +304,24 @@ impl Reachability {
                 });
             }
         }
-        Self::told(reports, now)
+        Self::to_link_reports(reports, now)
     }
 
-    fn told(reports: BTreeMap<u64, Report>, now: Instant) -> Vec<Told> {
+    fn to_link_reports(reports: BTreeMap<u64, Report>, now: Instant) -> Vec<LinkReport> {
         reports
             .into_iter()
-            .map(|(node, report)| Told {
+            .map(|(node, report)| LinkReport {
                 node,
-                age: now.saturating_duration_since(report.made),
+                age: now.saturating_duration_since(report.made_at),
                 address: report.address,
                 detours: (report.peers.iter())
-                    .filter_map(|(peer, reach)| Some((*peer, reach.way.filter(|way| *way != Way::Direct)?)))
+                    .filter_map(|(peer, reach)| Some((*peer, reach.way.filter(|way| *way != RouteKind::Direct)?)))
                     .collect(),
                 peers: report
                     .peers
                     .into_iter()
                     .map(|(peer, reach)| {
-                        (peer, reach.way.is_some(), report.made.saturating_duration_since(reach.since))
+                        (peer, reach.way.is_some(), report.made_at.saturating_duration_since(reach.since))
                     })
                     .collect(),
                 elsewhere: report.elsewhere.into_iter().collect(),
@@ -349,7 +351,7 @@ impl Reachability {
         }
     }
 
-    pub(super) fn answer_times(&self) -> MutexGuard<'_, AnswerTimes> {
+    pub(super) fn answer_times(&self) -> MutexGuard<'_, ResponseTimes> {
         self.answer_times.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -359,7 +361,7 @@ impl Reachability {
     pub fn is_overdue(&self, peer: u64, now: Instant) -> bool {
         let Some(since) = self.answer_times().overdue_since(peer, now.into()) else { return false };
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.get(&peer).is_none_or(|report| report.made <= since.into_std())
+        reports.get(&peer).is_none_or(|report| report.made_at <= since.into_std())
     }
 
     /// Returns how long this node's own calls to `peer` have been failing.
@@ -388,18 +390,19 @@ impl Reachability {
                 let lasting = now.saturating_duration_since(reach.since);
                 // A report's age may be too low by the duration of a call, so only a report that much newer than the failure
                 // proves life.
-                let lives = || young.get(to).is_some_and(|theirs| theirs.made >= reach.since + CALL_TIME_MAX);
+                let lives = || young.get(to).is_some_and(|theirs| theirs.made_at >= reach.since + CALL_TIME_MAX);
                 let is_lost = match reach.way {
                     None => majority && lives(),
-                    Some(Way::Direct | Way::Reverse) => false,
-                    Some(Way::Relayed(relay)) => {
+                    Some(RouteKind::Direct | RouteKind::Reverse) => false,
+                    Some(RouteKind::Relayed(relay)) => {
                         way(*to, *from).is_none_or(|back| back.relay().is_some())
-                            && [*from, *to].into_iter().any(|end| way(relay, end) == Some(Way::Direct))
+                            && [*from, *to].into_iter().any(|end| way(relay, end) == Some(RouteKind::Direct))
                     }
                 };
                 // The time during which the peer itself was down does not count towards a cut.
                 let lost_for = lasting.min(young.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
-                let (reachable, cut) = (reach.way.is_some(), is_lost && lost_for >= CUT_AFTER);
+                let reachable = reach.way.is_some();
+                let cut = is_lost && lost_for >= CUT_AFTER;
                 let lasting = if cut { lost_for } else { lasting };
                 links.push(Link { from: *from, to: *to, reachable, way: reach.way.unwrap_or_default(), lasting, cut });
             }
@@ -411,12 +414,12 @@ impl Reachability {
     fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, Report> {
         let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(own) = young.get_mut(&self.node) {
-            own.made = now;
+            own.made_at = now;
             if now > own.offered_at + REPORT_AGE_MAX {
                 own.offers = 0;
             }
         }
-        young.retain(|_, report| now.saturating_duration_since(report.made) <= REPORT_AGE_MAX);
+        young.retain(|_, report| now.saturating_duration_since(report.made_at) <= REPORT_AGE_MAX);
         young
     }
 }
@@ -436,8 +439,8 @@ mod tests {
         Duration::from_secs(count)
     }
 
-    fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> Told {
-        Told {
+    fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> LinkReport {
+        LinkReport {
             node,
             age,
             address: None,
@@ -457,8 +460,8 @@ mod tests {
                 for callee in nodes.iter().filter(|callee| callee.node != caller.node) {
                     let answers = !down(caller.node, callee.node);
                     if answers {
-                        callee.learn(caller.tell(now), now);
-                        caller.learn(callee.tell(now), now);
+                        callee.learn(caller.all_reports(now), now);
+                        caller.learn(callee.all_reports(now), now);
                     }
                     // A node that is down records no failed calls either.
                     if !(1..=3).all(|other| other == caller.node || down(caller.node, other)) {
@@ -487,16 +490,16 @@ mod tests {
                 for callee in nodes.iter().filter(|it| it.node != caller.node && it.node.min(caller.node) <= 3) {
                     let answers = second < cut_at || ![(1, 20), (20, 1)].contains(&(caller.node, callee.node));
                     for (from, to) in [(caller, callee), (callee, caller)].into_iter().filter(|_| answers) {
-                        let told = from.reports_for_peer(to.node, now);
-                        largest = largest.max(told.len());
-                        to.learn(told, now);
+                        let link_report = from.reports_for_peer(to.node, now);
+                        largest = largest.max(link_report.len());
+                        to.learn(link_report, now);
                     }
                     caller.note(callee.node, answers, now);
                 }
             }
             if (5..cut_at).contains(&second) {
                 assert!(largest <= 5, "{largest} reports in second {second}");
-                assert!(nodes.iter().all(|node| node.tell(now).len() == 30), "second {second}");
+                assert!(nodes.iter().all(|node| node.all_reports(now).len() == 30), "second {second}");
             }
         }
         assert_eq!(cut(&nodes[28], start + seconds(cut_at + 7)), [(1, 20), (20, 1)]);
@@ -539,14 +542,14 @@ mod tests {
 
     #[test]
     fn a_relayed_link_is_cut_only_if_one_of_its_ends_can_be_called() {
-        for (from_relay, expected) in [(Way::Reverse, vec![]), (Way::Direct, vec![(1, 2), (2, 1)])] {
+        for (from_relay, expected) in [(RouteKind::Reverse, vec![]), (RouteKind::Direct, vec![(1, 2), (2, 1)])] {
             let (nodes, start) = (three(), start());
-            nodes[0].note_way(2, Some(Way::Relayed(3)), start);
-            nodes[1].note_way(1, Some(Way::Relayed(3)), start);
-            nodes[2].note_way(1, Some(Way::Reverse), start);
-            nodes[2].note_way(2, Some(from_relay), start);
+            nodes[0].note_route(2, Some(RouteKind::Relayed(3)), start);
+            nodes[1].note_route(1, Some(RouteKind::Relayed(3)), start);
+            nodes[2].note_route(1, Some(RouteKind::Reverse), start);
+            nodes[2].note_route(2, Some(from_relay), start);
             let now = start + CUT_AFTER;
-            nodes[..2].iter().for_each(|unit| nodes[2].learn(unit.tell(now), now));
+            nodes[..2].iter().for_each(|unit| nodes[2].learn(unit.all_reports(now), now));
             assert_eq!(cut(&nodes[2], now), expected);
             assert!(nodes[2].links(&VOTERS, now).iter().all(|link| link.reachable));
         }
@@ -595,11 +598,11 @@ mod tests {
         let (links, failed) = (Reachability::new(1), start());
         let now = failed + seconds(6);
         links.note(2, false, failed);
-        let told = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
+        let link_report = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
         // The report's age may be too low by the duration of a call, so the report may predate the failure.
-        links.learn(told(5), now);
+        links.learn(link_report(5), now);
         assert_eq!(cut(&links, now), []);
-        links.learn(told(4), now);
+        links.learn(link_report(4), now);
         assert_eq!(cut(&links, now), [(1, 2)]);
         assert!(links.links(&[1, 2, 3, 4, 5], now).iter().all(|link| !link.cut), "two of five");
     }
@@ -607,16 +610,17 @@ mod tests {
     #[test]
     fn newest_report_wins_and_own_report_is_never_replaced() {
         let (links, now) = (Reachability::new(1), start());
-        let told = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
-        links.learn(vec![told(2, false)], now);
-        links.learn(vec![told(5, true), said(1, seconds(0), vec![(2, false, seconds(9))])], now);
-        let expected = Link { from: 2, to: 3, reachable: false, way: Way::Direct, lasting: seconds(11), cut: false };
+        let link_report = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
+        links.learn(vec![link_report(2, false)], now);
+        links.learn(vec![link_report(5, true), said(1, seconds(0), vec![(2, false, seconds(9))])], now);
+        let expected =
+            Link { from: 2, to: 3, reachable: false, way: RouteKind::Direct, lasting: seconds(11), cut: false };
         assert_eq!(links.links(&VOTERS, now), [expected]);
-        links.learn(vec![told(1, true)], now);
+        links.learn(vec![link_report(1, true)], now);
         assert!(links.links(&VOTERS, now)[0].reachable);
-        assert_eq!(links.tell(now), [told(1, true)]);
-        assert_eq!(links.tell(now + REPORT_AGE_MAX), [], "it is too old now");
-        links.learn(vec![told(16, true)], now);
+        assert_eq!(links.all_reports(now), [link_report(1, true)]);
+        assert_eq!(links.all_reports(now + REPORT_AGE_MAX), [], "it is too old now");
+        links.learn(vec![link_report(16, true)], now);
         links.retain(&BTreeSet::from([1, 2]));
         assert_eq!(links.links(&VOTERS, now), [], "3 was removed");
     }
@@ -626,7 +630,7 @@ mod tests {
         let (links, start) = (Reachability::new(1), start());
         let known = [(1, "a:1"), (2, "b:1"), (3, "c:1")];
         let moved = |now| links.moved(known.into_iter(), now);
-        let of_two = |reachable, elsewhere: &[(u64, &str)]| Told {
+        let of_two = |reachable, elsewhere: &[(u64, &str)]| LinkReport {
             address: Some("x:1".to_owned()),
             elsewhere: elsewhere.iter().map(|(node, at)| (*node, (*at).to_owned())).collect(),
             ..said(2, seconds(0), vec![(1, reachable, seconds(0))])
@@ -639,7 +643,7 @@ mod tests {
         assert_eq!(moved(start), BTreeMap::from([(2, "x:1".to_owned())]), "and 2 reaches this node as it was");
         links.learn(vec![of_two(true, &[(1, "y:1")])], start + seconds(1));
         assert_eq!(moved(start + seconds(1)).get(&1).map(String::as_str), Some("y:1"));
-        let forged = Told { address: Some("no address".to_owned()), ..said(2, seconds(0), Vec::new()) };
+        let forged = LinkReport { address: Some("no address".to_owned()), ..said(2, seconds(0), Vec::new()) };
         links.learn(vec![forged], start + seconds(2));
         assert!(moved(start + seconds(2)).is_empty());
         assert_eq!(links.moved([(1, "a:1")].into_iter(), start).len(), 1, "alone");
@@ -649,7 +653,7 @@ mod tests {
     fn peer_is_overdue_only_after_twice_its_usual_delay_and_without_a_newer_report() {
         let (links, start) = (Reachability::new(1), start());
         let at = |ms| start + Duration::from_millis(ms);
-        let ask = |ms| links.answer_times().note_question(2, at(ms).into());
+        let ask = |ms| links.answer_times().note_request(2, at(ms).into());
         let answer = |ms| links.answer_times().note_answer(2, at(ms).into());
         let overdue = |times: [u64; 2]| times.map(|ms| links.is_overdue(2, at(ms)));
         ask(0);
@@ -674,14 +678,14 @@ mod tests {
         links.learn(vec![said(7, seconds(0), vec![(8, true, Duration::MAX)])], now);
         assert_eq!(links.links(&VOTERS, now), [], "no link is older than the machine's clock");
         for round in 0..10 {
-            let told = (0..100).map(|node| said(round * 100 + node, seconds(0), peers.clone()));
-            links.learn(told.collect(), now);
+            let link_report = (0..100).map(|node| said(round * 100 + node, seconds(0), peers.clone()));
+            links.learn(link_report.collect(), now);
         }
         for peer in 0..200 {
             links.note(peer, true, now);
         }
-        let told = links.tell(now);
-        assert!(told.len() <= NODES_MAX + 1, "{} reports", told.len());
-        assert!(told.iter().all(|report| report.peers.len() <= NODES_MAX));
+        let link_report = links.all_reports(now);
+        assert!(link_report.len() <= NODES_MAX + 1, "{} reports", link_report.len());
+        assert!(link_report.iter().all(|report| report.peers.len() <= NODES_MAX));
     }
 }

@@ -28,7 +28,7 @@ use crate::consensus::log_store::LogStore;
 use crate::consensus::profile::{Preference, Timers};
 use crate::consensus::types::Member;
 use crate::consensus::*;
-use crate::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use crate::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::transport::{Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -57,8 +57,8 @@ pub(super) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     }
 }
 
-pub(super) fn us(node: u64) -> Affiliation {
-    Affiliation { cluster: CLUSTER, incarnation: 1, node }
+pub(super) fn us(node: u64) -> ClusterIdentity {
+    ClusterIdentity { cluster: CLUSTER, incarnation: 1, node }
 }
 
 /// A running node.
@@ -167,8 +167,8 @@ impl Cluster {
         };
         let store = rebuild::open(&options, &snapshots).unwrap().store;
         let channels = PeerChannels::new(site.tls.client()).with_routes(site.routes.clone());
-        let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), Pace::default());
-        let recognition = RollbackDetector::untold(us(node), wal.clone());
+        let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), ReplicationPacer::default());
+        let rollback_detector = RollbackDetector::disabled(us(node), wal.clone());
         let consensus = Consensus::start(Parts {
             node,
             cluster_name: "clinica".to_owned(),
@@ -182,18 +182,18 @@ impl Cluster {
             skew_max: agreement::SKEW_MAX,
             disk_space: DiskSpaceTable::default(),
             log: LogStore::new(wal.clone()).with_pace(pace.clone()),
-            network: Network::new(us(node), channels.clone(), clocks, pace.clone(), recognition.clone()),
+            network: Network::new(us(node), channels.clone(), clocks, pace.clone(), rollback_detector.clone()),
             pace,
-            recognition,
+            rollback_detector,
             store: store.clone(),
             snapshots: snapshots.clone(),
             levels: super::levels(),
         })
         .await
         .unwrap();
-        let succession = Succession::new(consensus.clone(), us(node), channels.clone());
+        let succession = FastFailover::new(consensus.clone(), us(node), channels.clone());
         let forwarder = Forwarder::new(consensus.clone(), us(node), channels, Arc::new(SystemEntropy));
-        let gate = Gate::new(us(node), consensus.clone());
+        let gate = PeerAuthorizer::new(us(node), consensus.clone());
         let raft = PeerRaftService::new(gate.clone(), consensus.clone(), snapshots.clone(), CancellationToken::new())
             .with_succession(succession.clone());
         let watching = succession.clone().watch();

@@ -198,7 +198,7 @@ async fn joint_membership_abandoned_by_a_failed_leader_is_finished_by_the_next()
 
 /// Six of nine voters are demoted and then promoted, one at a time, while writes go through them.
 #[tokio::test(flavor = "multi_thread")]
-async fn nine_nodes_shrink_to_three_votes_and_grow_back() {
+async fn nine_voters_shrink_to_three_and_grow_back() {
     let cluster = Cluster::start(&[EngineKind::Fjall; 9]).await;
     let end = deadline();
     let changes = (4..=9).map(|node| (node, false)).chain((4..=9).map(|node| (node, true)));

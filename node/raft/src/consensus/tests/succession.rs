@@ -104,9 +104,9 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
     for number in 1..=5 {
         let pace = &cluster.nodes[&1].consensus.0.pace;
         let index = cluster.write(2, number).await;
-        pace.fall_silent(cluster.term(), deadline());
+        pace.pause_appends(cluster.term(), deadline());
         cluster.nodes[&2].consensus.wait_applied(index, deadline()).await.unwrap();
-        pace.fall_silent(0, Instant::now());
+        pace.pause_appends(0, Instant::now());
     }
     cluster.stop_all().await;
 }
@@ -181,7 +181,7 @@ async fn stopping_leader_does_not_campaign_after_its_handover_stalls() {
     let ended = leader.transfer_lead(2, leader.status().term, Instant::now() + patience).await;
     assert!(matches!(ended, Err(TransferError::TimedOut { node: 2 })), "{ended:?}");
     eventually("a leader that has given way", || !leader.leads()).await;
-    eventually("a lead that the third node may take", || cluster.nodes[&3].consensus.is_lead_open()).await;
+    eventually("a lead that the third node may take", || cluster.nodes[&3].consensus.is_leadership_vacant()).await;
     sleep(patience).await;
     assert!(!leader.leads(), "it stood again");
     drop(leader);

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn stamps_follow_the_majority_and_else_the_slower_clock() {
+    fn timestamps_follow_the_majority_of_clocks_or_else_the_slower_clock() {
         assert_eq!(Verdict::Agrees.correction_ms(), 0);
         for offset_ms in [-3_600_000, 3_600_000] {
             assert_eq!(Verdict::Off { offset_ms, better: vec![2, 3] }.correction_ms(), offset_ms);

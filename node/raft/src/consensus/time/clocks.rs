@@ -25,7 +25,7 @@ pub struct PeerClock {
 
 impl PeerClock {
     /// Returns the part of the offset that the measurement's uncertainty cannot explain.
-    pub fn certain_ms(&self) -> i64 {
+    pub fn certain_offset_ms(&self) -> i64 {
         let doubt = i64::try_from(self.uncertainty.as_millis()).unwrap_or(i64::MAX);
         let sure = self.offset_ms.saturating_abs().saturating_sub(doubt).max(0);
         if self.offset_ms < 0 { -sure } else { sure }
@@ -126,7 +126,7 @@ mod tests {
         let clock = Arc::new(ScriptedClock::new(1_000_000));
         let clocks = PeerClocks::new(clock.clone());
         let offset = |peer| clocks.get(peer).unwrap().offset_ms;
-        let certain = |peer| clocks.get(peer).unwrap().certain_ms();
+        let certain = |peer| clocks.get(peer).unwrap().certain_offset_ms();
         assert_eq!(clocks.get(2), None);
         clocks.note_answer(2, 1_007_000, Instant::now());
         assert!(grown(offset(2), 7_000, begun), "{}", offset(2));
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_is_bounded() {
+    fn peer_clock_table_is_bounded() {
         let clocks = PeerClocks::new(Arc::new(ScriptedClock::new(0)));
         for peer in 0..1_000 {
             clocks.note_answer(peer, 0, Instant::now());

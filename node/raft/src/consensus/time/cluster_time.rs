@@ -46,13 +46,18 @@ pub(in crate::consensus) struct Timekeeper {
     /// The last stamp that this node gave an entry.
     stamp_ms: AtomicI64,
     /// The last term in which this node, as leader, waited for the other voters' clocks.
-    listened_in: AtomicU64,
+    clocks_awaited_in_term: AtomicU64,
     floor: OnceLock<TimeFloor>,
 }
 
 impl Timekeeper {
     pub(in crate::consensus) fn new(clock: SharedClock) -> Self {
-        Self { clock, stamp_ms: AtomicI64::new(i64::MIN), listened_in: AtomicU64::new(0), floor: OnceLock::new() }
+        Self {
+            clock,
+            stamp_ms: AtomicI64::new(i64::MIN),
+            clocks_awaited_in_term: AtomicU64::new(0),
+            floor: OnceLock::new(),
+        }
     }
 }
 
@@ -61,13 +66,13 @@ const AHEAD_MIN: Duration = Duration::from_secs(60);
 
 /// Describes how far cluster time is ahead of the clocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Ahead {
+pub struct TimeAhead {
     pub by: Duration,
     /// Cluster time stands still at this value, and advances again once the clocks reach it.
     pub until: ClusterTime,
 }
 
-impl Ahead {
+impl TimeAhead {
     fn of(network: ClusterTime, clock: ClusterTime) -> Option<Self> {
         let by = Duration::from_millis(u64::try_from(network.millis().saturating_sub(clock.millis())).ok()?);
         (by >= AHEAD_MIN).then_some(Self { by, until: network })
@@ -97,11 +102,11 @@ impl Consensus {
         let until = Instant::now() + CLOCKS_TIME_MAX;
         loop {
             let term = self.0.raft.metrics().borrow_watched().current_term;
-            if self.0.time.listened_in.load(Ordering::Relaxed) == term {
+            if self.0.time.clocks_awaited_in_term.load(Ordering::Relaxed) == term {
                 return;
             }
             if self.knows_majority_of_clocks() || Instant::now() >= until {
-                self.0.time.listened_in.store(term, Ordering::Relaxed);
+                self.0.time.clocks_awaited_in_term.store(term, Ordering::Relaxed);
                 return;
             }
             tokio::time::sleep(CLOCKS_EVERY).await;
@@ -132,7 +137,7 @@ impl Consensus {
     /// by it. Nothing is cached: a newly elected node must not stamp even one entry by a clock that is an hour ahead.
     pub fn time(&self) -> ClusterTime {
         let clock_ms = self.clock_time().millis();
-        let now = self.0.clocks.steady().hold(Instant::now(), clock_ms, self.0.skew_max);
+        let now = self.0.clocks.steady().cap(Instant::now(), clock_ms, self.0.skew_max);
         ClusterTime::saturating_from_millis(now.max(self.progress().time.millis()))
     }
 
@@ -176,8 +181,8 @@ impl Consensus {
     }
 
     /// Returns how far cluster time is ahead of the clocks, if that is enough to warn operators.
-    pub fn ahead(&self) -> Option<Ahead> {
-        Ahead::of(self.progress().time, self.clock_time())
+    pub fn ahead(&self) -> Option<TimeAhead> {
+        TimeAhead::of(self.progress().time, self.clock_time())
     }
 
     /// Compares this node's clock with those of the other voters.
@@ -187,7 +192,7 @@ impl Consensus {
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
         let others = voters.iter().filter(|voter| **voter != metrics.id);
         let offsets: Vec<(u64, i64)> =
-            others.filter_map(|voter| Some((*voter, self.0.clocks.get(*voter)?.certain_ms()))).collect();
+            others.filter_map(|voter| Some((*voter, self.0.clocks.get(*voter)?.certain_offset_ms()))).collect();
         judge(voters.len(), &offsets, self.0.skew_max)
     }
 }
@@ -199,10 +204,10 @@ mod tests {
     #[test]
     fn cluster_time_a_minute_ahead_is_reported_with_its_amount_and_end() {
         let time = ClusterTime::saturating_from_millis;
-        let ahead = |ms: i64| Ahead::of(time(1_795_435_200_500), time(1_795_435_200_500 - ms));
+        let ahead = |ms: i64| TimeAhead::of(time(1_795_435_200_500), time(1_795_435_200_500 - ms));
         assert_eq!([ahead(-5), ahead(0), ahead(59_999)], [None; 3]);
-        let told = |ms| ahead(ms).map(|ahead| ahead.by_text()).unwrap_or_default();
-        assert_eq!([60_000, 28_860_000, 30 * 86_400_000].map(told), ["1 min", "8 h 1 min", "30 d 0 h"]);
+        let amount_text = |ms| ahead(ms).map(|ahead| ahead.by_text()).unwrap_or_default();
+        assert_eq!([60_000, 28_860_000, 30 * 86_400_000].map(amount_text), ["1 min", "8 h 1 min", "30 d 0 h"]);
         assert_eq!(ahead(60_000).map(|ahead| ahead.until_text()).as_deref(), Some("2026-11-23T12:00:00Z"));
     }
 }

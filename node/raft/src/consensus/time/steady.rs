@@ -23,12 +23,12 @@ const MARK_MS_MIN: i64 = 10_000;
 
 /// A steady time, and the monotonic instant at which it was read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Mark {
+struct SteadyReading {
     ms: i64,
     at: Instant,
 }
 
-impl Mark {
+impl SteadyReading {
     fn age_ms(self, now: Instant) -> i64 {
         i64::try_from(now.saturating_duration_since(self.at).as_millis()).unwrap_or(i64::MAX)
     }
@@ -85,7 +85,7 @@ impl Deadline {
 
 /// The steady time of one node. Cheap to clone; all clones share their state.
 #[derive(Clone, Default)]
-pub struct SteadyClock(Arc<Mutex<Option<Mark>>>);
+pub struct SteadyClock(Arc<Mutex<Option<SteadyReading>>>);
 
 impl SteadyClock {
     /// Returns the steady time, given the wall clocks' `clock_ms`. Returns `None` if, since its start, this node has neither led
@@ -95,7 +95,7 @@ impl SteadyClock {
         let known = (*mark)?;
         let ms = known.read(now, clock_ms);
         if known.age_ms(now) >= MARK_MS_MIN {
-            *mark = Some(Mark { ms, at: now });
+            *mark = Some(SteadyReading { ms, at: now });
         }
         Some(ms)
     }
@@ -114,19 +114,19 @@ impl SteadyClock {
     }
 
     /// Adopts the steady time in a follower's response if this node has none, as when it leads right after its own start.
-    pub(in crate::consensus) fn recall(&self, now: Instant, ms: i64) {
+    pub(in crate::consensus) fn adopt_if_unset(&self, now: Instant, ms: i64) {
         let mut mark = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if ms != 0 {
-            mark.get_or_insert(Mark { ms, at: now });
+            mark.get_or_insert(SteadyReading { ms, at: now });
         }
     }
 
     pub(crate) fn set(&self, now: Instant, ms: i64) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Mark { ms, at: now });
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, at: now });
     }
 
     /// Returns `clock_ms`, capped at the steady time plus `skew_max`.
-    pub(crate) fn hold(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
+    pub(crate) fn cap(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
         // This cap would mask the bug that is planted in the comparison of clocks, so the bug is planted here too.
         if planted(Bug::OwnJumpIgnored) {
             return clock_ms;
@@ -147,7 +147,7 @@ impl SteadyClock {
         if clock_ms >= last_ms && deadline.left_ms(steady_ms) < 0 && deadline.is_of(clock_ms) {
             self.set(now, clock_ms);
         }
-        let usual = self.hold(now, clock_ms, skew_max).max(last_ms);
+        let usual = self.cap(now, clock_ms, skew_max).max(last_ms);
         let Some(explained) = deadline.explained_by(usual, [steady_ms, clock_ms]) else { return usual };
         tracing::warn!(
             by_ms = explained - usual,
@@ -212,7 +212,7 @@ mod tests {
             if entry.is_multiple_of(3_000) {
                 let next = SteadyClock::default();
                 // A newly started leader takes the steady time from a follower's response.
-                next.recall(now, steady.to_wire(now));
+                next.adopt_if_unset(now, steady.to_wire(now));
                 steady = next;
             }
             let clocks = Clocks { clock_ms: gone + 3 * HOUR_MS, last_ms, skew_max: SKEW };
@@ -227,10 +227,10 @@ mod tests {
     fn follower_adopts_the_leaders_steady_time_and_a_leader_a_followers_only_if_unset() {
         let (steady, begun) = (SteadyClock::default(), Instant::now());
         steady.follow(begun, 0);
-        steady.recall(begun, 0);
+        steady.adopt_if_unset(begun, 0);
         assert_eq!(steady.to_wire(begun), 0, "older programs tell nothing");
-        steady.recall(begun, 1_000);
-        steady.recall(begun, 9_000);
+        steady.adopt_if_unset(begun, 1_000);
+        steady.adopt_if_unset(begun, 9_000);
         assert_eq!(steady.to_wire(begun + seconds(1)), 2_000);
         steady.follow(begun, 9_000);
         assert_eq!(steady.to_wire(begun), 9_000);

@@ -2,7 +2,7 @@
 
 use super::Tunnels;
 use super::callbacks::Registration;
-use super::server::Inlets;
+use super::server::TunnelTargets;
 use plantao_client_core::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
 use plantao_proto::peer::v1::control::CallBack;
 use plantao_proto::peer::v1::tunnel_request::{Answer, Listen, Purpose};
@@ -29,8 +29,9 @@ const CALLS_MAX: usize = 256;
 
 impl Tunnels {
     /// Keeps the control connections that the map names. Never ends, and dropping it closes them.
-    pub(super) async fn keep_control_connections(&self, inlets: &Inlets) -> Infallible {
-        let (mut map, mut tasks) = (self.0.map.subscribe(), JoinSet::new());
+    pub(super) async fn keep_control_connections(&self, inlets: &TunnelTargets) -> Infallible {
+        let mut map = self.0.map.subscribe();
+        let mut tasks = JoinSet::new();
         let mut kept: BTreeMap<String, AbortHandle> = BTreeMap::new();
         loop {
             let wanted: Vec<String> = {
@@ -48,7 +49,7 @@ impl Tunnels {
         }
     }
 
-    async fn keep(self, address: String, inlets: Inlets) -> Infallible {
+    async fn keep(self, address: String, inlets: TunnelTargets) -> Infallible {
         let mut pause = PAUSE_MIN;
         loop {
             let connecting = async {
@@ -74,7 +75,12 @@ impl Tunnels {
         tunnel::secure(&self.0.tls, stream, ExpectedServer::AnyNode).await
     }
 
-    async fn listen(&self, connection: ClientConnection, address: &str, inlets: &Inlets) -> io::Result<Infallible> {
+    async fn listen(
+        &self,
+        connection: ClientConnection,
+        address: &str,
+        inlets: &TunnelTargets,
+    ) -> io::Result<Infallible> {
         let (mut incoming, mut outgoing) = tokio::io::split(connection);
         let pings = async {
             loop {
@@ -100,7 +106,7 @@ impl Tunnels {
         }
     }
 
-    async fn call_back(self, request: CallBack, address: String, inlets: Inlets) -> Result<(), ConnectError> {
+    async fn call_back(self, request: CallBack, address: String, inlets: TunnelTargets) -> Result<(), ConnectError> {
         let Some(inlet) = inlets.of(request.port()) else { return Ok(()) };
         let mut connection = self.connect(&address).await?;
         let answer = TunnelRequest { purpose: Some(Purpose::Answer(Answer { ticket: request.ticket })) };

@@ -9,7 +9,7 @@
 //! an image never delays a heartbeat.
 //!
 //! This file chooses the route. `server` answers requests for tunnels, `callbacks` asks nodes to call, and `control` keeps this
-//! node's control connections. The [`Map`] comes from the link reports of `consensus`.
+//! node's control connections. The [`TunnelMap`] comes from the link reports of `consensus`.
 
 mod callbacks;
 mod control;
@@ -17,7 +17,7 @@ mod server;
 mod splice;
 
 pub use plantao_proto::peer::v1::Port;
-pub use server::Inlets;
+pub use server::TunnelTargets;
 pub use splice::splice;
 
 use super::RoundTrips;
@@ -46,7 +46,7 @@ const RELAYS_MAX: usize = 3;
 
 /// The route over which a connection reaches a node, ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub enum Way {
+pub enum RouteKind {
     /// The caller dials the node's address.
     #[default]
     Direct,
@@ -56,7 +56,7 @@ pub enum Way {
     Relayed(u64),
 }
 
-impl Way {
+impl RouteKind {
     /// The node in between, if there is one.
     pub const fn relay(self) -> Option<u64> {
         match self {
@@ -68,7 +68,7 @@ impl Way {
 
 /// The members, and the relays that can reach them. Tunnels lead only to members.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Map {
+pub struct TunnelMap {
     /// The members, and the address at which each is called.
     pub members: BTreeMap<u64, String>,
     /// For each member, the nodes that reach it and that this node reaches, both without a relay.
@@ -89,10 +89,10 @@ struct Inner {
     tls: ClientTls,
     /// Distinguishes this process from another one with the same certificate.
     process_id: u64,
-    map: watch::Sender<Map>,
+    map: watch::Sender<TunnelMap>,
     callbacks: Callbacks,
     /// The route of the latest connection to each member.
-    latest: Mutex<BTreeMap<u64, Way>>,
+    latest: Mutex<BTreeMap<u64, RouteKind>>,
     round_trips: RoundTrips,
 }
 
@@ -103,9 +103,10 @@ impl fmt::Debug for Tunnels {
 }
 
 impl Tunnels {
-    /// Creates tunnels that connect only directly until they get a [`Map`]. `process_id` must be random.
+    /// Creates tunnels that connect only directly until they get a [`TunnelMap`]. `process_id` must be random.
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
-        let (map, callbacks) = (watch::Sender::default(), Callbacks::new(process_id));
+        let map = watch::Sender::default();
+        let callbacks = Callbacks::new(process_id);
         Self(Arc::new(Inner {
             tls,
             process_id,
@@ -117,7 +118,7 @@ impl Tunnels {
     }
 
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
-    pub fn follow(&self, map: Map) {
+    pub fn follow(&self, map: TunnelMap) {
         self.latest().retain(|node, _| map.members.contains_key(node));
         self.0.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
     }
@@ -140,11 +141,11 @@ impl Tunnels {
     }
 
     /// Returns the route of the latest connection to `node`.
-    pub(super) fn way(&self, node: u64) -> Way {
+    pub(super) fn way(&self, node: u64) -> RouteKind {
         self.latest().get(&node).copied().unwrap_or_default()
     }
 
-    pub(super) fn note(&self, node: u64, way: Way) {
+    pub(super) fn note(&self, node: u64, way: RouteKind) {
         self.latest().insert(node, way);
     }
 
@@ -157,26 +158,26 @@ impl Tunnels {
         node: u64,
         address: &str,
         options: &ChannelOptions,
-    ) -> Result<(ClientConnection, Way), ConnectError> {
+    ) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
         let connect_timeout = options.connect_timeout + self.0.round_trips.to(node);
         let options = &ChannelOptions { connect_timeout, ..options.clone() };
-        let direct = async { Ok((self.0.tls.dial(&target, options).await?, Way::Direct)) };
+        let direct = async { Ok((self.0.tls.dial(&target, options).await?, RouteKind::Direct)) };
         // A slow direct link must not lose to a detour, so it gets its whole timeout as a head start if it worked last time.
-        let head_start = if self.way(node) == Way::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
+        let head_start = if self.way(node) == RouteKind::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
         let (connection, way) =
             first_of(vec![Box::pin(direct), Box::pin(self.detour(node, options))], head_start).await?;
         self.note(node, way);
         Ok((connection, way))
     }
 
-    async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, Way), ConnectError> {
+    async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let mut relays = self.0.map.borrow().relays.get(&node).cloned().unwrap_or_default();
         let used = self.way(node).relay();
         relays.sort_by_key(|relay| Some(*relay) != used);
-        let reverse = self.0.callbacks.has(node).then_some(Way::Reverse);
-        let ways = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(Way::Relayed));
-        let attempt = |way: Way| -> Later<'_, _> {
+        let reverse = self.0.callbacks.has(node).then_some(RouteKind::Reverse);
+        let ways = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(RouteKind::Relayed));
+        let attempt = |way: RouteKind| -> Later<'_, _> {
             Box::pin(async move {
                 let stream = match way.relay() {
                     Some(relay) => self.through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
@@ -198,7 +199,7 @@ impl Tunnels {
         port: Port,
         send_buffer_bytes: Option<u32>,
     ) -> Result<Stream, ConnectError> {
-        let stream = match self.calls_back(relay) {
+        let stream = match self.needs_callback(relay) {
             true => self.0.callbacks.ask(relay, Port::Peer).await,
             false => self.call(relay, send_buffer_bytes).await,
         };
@@ -211,7 +212,7 @@ impl Tunnels {
     /// # Errors
     /// The node is not reached, or keeps that port closed.
     pub async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
-        match self.calls_back(node) {
+        match self.needs_callback(node) {
             true => self.0.callbacks.ask(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.
             false => self.through(node, node, port, None).await,
@@ -219,8 +220,8 @@ impl Tunnels {
     }
 
     /// Whether to reach `node` through a callback instead of dialling it.
-    fn calls_back(&self, node: u64) -> bool {
-        self.0.callbacks.has(node) && self.latest().get(&node) != Some(&Way::Direct)
+    fn needs_callback(&self, node: u64) -> bool {
+        self.0.callbacks.has(node) && self.latest().get(&node) != Some(&RouteKind::Direct)
     }
 
     /// Opens a connection without TLS to a member's address.
@@ -229,7 +230,7 @@ impl Tunnels {
         self.0.tls.network().connect(&address, send_buffer_bytes).await
     }
 
-    fn latest(&self) -> MutexGuard<'_, BTreeMap<u64, Way>> {
+    fn latest(&self) -> MutexGuard<'_, BTreeMap<u64, RouteKind>> {
         self.0.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

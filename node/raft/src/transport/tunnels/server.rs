@@ -7,7 +7,7 @@
 //!
 //! A request names a member by its number and never an address. The port at the far end checks the caller once more.
 
-use super::super::acceptor::{Inlet, PeerIdentity, TunnelCall};
+use super::super::acceptor::{ConnectionSender, PeerIdentity, TunnelCall};
 use super::super::plane::PlaneLayer;
 use super::super::shares::Shares;
 use super::splice::splice;
@@ -32,18 +32,18 @@ const RECHECK_EVERY: Duration = Duration::from_secs(2);
 
 /// The ports of this node that tunnels may reach.
 #[derive(Clone, Debug)]
-pub struct Inlets {
+pub struct TunnelTargets {
     /// `None` if the public port is closed to other computers.
-    pub public: Option<Inlet>,
+    pub public: Option<ConnectionSender>,
     /// `None` if the admin port is closed to other computers.
-    pub admin: Option<Inlet>,
-    pub peer: Inlet,
+    pub admin: Option<ConnectionSender>,
+    pub peer: ConnectionSender,
     /// The web app, for the gateway's visitors. `None` on a node that only relays.
-    pub page: Option<Inlet>,
+    pub page: Option<ConnectionSender>,
 }
 
-impl Inlets {
-    pub(super) fn of(&self, port: Port) -> Option<&Inlet> {
+impl TunnelTargets {
+    pub(super) fn of(&self, port: Port) -> Option<&ConnectionSender> {
         match port {
             Port::Public => self.public.as_ref(),
             Port::Admin => self.admin.as_ref(),
@@ -57,9 +57,10 @@ impl Inlets {
 impl Tunnels {
     /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping the
     /// future closes all relayed connections.
-    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, inlets: Inlets) {
+    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, inlets: TunnelTargets) {
         let accepting = async {
-            let (callers, mut open) = (Shares::new(TUNNELS_PER_CALLER_MAX), JoinSet::new());
+            let callers = Shares::new(TUNNELS_PER_CALLER_MAX);
+            let mut open = JoinSet::new();
             while let Some(TunnelCall { connection, caller }) = calls.recv().await {
                 while open.try_join_next().is_some() {}
                 let share = Shares::take(&callers, caller.identity.actor_id()).filter(|_| open.len() < TUNNELS_MAX);
@@ -67,7 +68,8 @@ impl Tunnels {
                     debug!(identity = %caller.identity, "too many tunnels");
                     continue;
                 };
-                let visit = Visit { tunnels: self.clone(), layer: layer.clone(), inlets: inlets.clone(), caller };
+                let visit =
+                    TunnelSession { tunnels: self.clone(), layer: layer.clone(), inlets: inlets.clone(), caller };
                 open.spawn(async move {
                     if let Err(error) = visit.serve(connection).await {
                         debug!(%error, "a tunnel ended");
@@ -84,14 +86,14 @@ impl Tunnels {
 }
 
 /// The state for serving one caller's tunnel connection.
-struct Visit {
+struct TunnelSession {
     tunnels: Tunnels,
     layer: PlaneLayer,
-    inlets: Inlets,
+    inlets: TunnelTargets,
     caller: PeerIdentity,
 }
 
-impl Visit {
+impl TunnelSession {
     async fn serve(&self, mut connection: Box<dyn Socket>) -> io::Result<()> {
         let request: TunnelRequest =
             timeout(self.tunnels.detour_time_max(), tunnel::receive(&mut connection)).await??;
@@ -99,7 +101,8 @@ impl Visit {
         if let Err(refusal) = self.check(&purpose) {
             return respond(&mut connection, refusal).await;
         }
-        let (callbacks, node) = (&self.tunnels.0.callbacks, self.caller.identity.node_id().unwrap_or_default());
+        let callbacks = &self.tunnels.0.callbacks;
+        let node = self.caller.identity.node_id().unwrap_or_default();
         let serving = async {
             match purpose {
                 Purpose::Open(open) => self.open(open, connection).await,

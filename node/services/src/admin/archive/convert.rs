@@ -6,7 +6,7 @@ use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
 use plantao_domain::archive::{
     Check, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, GIVEN_UP_MAX, GiveUpChunks, NoteCopy, ReportCopy,
-    Scenario, Trial, Verdict, records_checks,
+    Scenario, TrialRestoreKey, Verdict, records_checks,
 };
 use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_message::Phrase;
@@ -252,8 +252,8 @@ pub(super) fn note_copy_event(
         _ if !records_checks(requests.view())? => Vec::new(),
         v1::CopyEvent::PluggedIn => vec![CopyEvent::Returned],
         v1::CopyEvent::Read => checked(None),
-        v1::CopyEvent::Tried => checked(Some(Trial::RootKey)),
-        v1::CopyEvent::TriedWithKey => checked(Some(Trial::RecoveryKey)),
+        v1::CopyEvent::Tried => checked(Some(TrialRestoreKey::RootKey)),
+        v1::CopyEvent::TriedWithKey => checked(Some(TrialRestoreKey::RecoveryKey)),
     };
     let copy = CopyId::from_bytes(id("copy_id", &request.copy_id)?);
     Ok(events.into_iter().map(|event| Command::ReportCopy(ReportCopy { copy, event, is_unattended })).collect())

@@ -1,13 +1,13 @@
 //! Converts leadership requests and history between protobuf messages and domain types.
 
-use crate::api::convert::coming_time;
+use crate::api::convert::upcoming_time;
 use crate::lead::Handover;
 use plantao_domain::View;
 use plantao_domain::bounds::REASON_BYTES_MAX;
 use plantao_domain::cluster::NodeRow;
 use plantao_domain::lead::{HISTORY_MAX, LeadCause, LeadChange, LeadKind, LeadPolicy, LeadershipRow, Pause};
 use plantao_domain::recovery::RecoveryRow;
-use plantao_domain::rows::{self, AuditPlace};
+use plantao_domain::rows::{self, AuditPosition};
 use plantao_domain::{ClusterTime, NodeId};
 use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
@@ -58,7 +58,7 @@ fn recovery(
     row: &RecoveryRow,
 ) -> Result<v1::QuorumRecovery, Error> {
     let told = &row.recovery;
-    let after = AuditPlace { index: told.last_index.saturating_add(1), ordinal: 0 };
+    let after = AuditPosition { index: told.last_index.saturating_add(1), ordinal: 0 };
     let last_write = rows::audit_newest(state, Some(after), 1)?;
     Ok(v1::QuorumRecovery {
         incarnation: told.incarnation,
@@ -134,7 +134,7 @@ pub(super) fn change_of(
 ) -> Result<LeadChange, Error> {
     use v1::set_lead_policy_request::Change;
     let node = |field, id: u64| if id == 0 { Err(missing(field)) } else { Ok(NodeId(id)) };
-    let time = |field, ms: i64| if ms == 0 { Err(missing(field)) } else { coming_time(field, ms, now) };
+    let time = |field, ms: i64| if ms == 0 { Err(missing(field)) } else { upcoming_time(field, ms, now) };
     let some = |id: u64| (id != 0).then_some(NodeId(id));
     Ok(match change.ok_or_else(|| missing("change"))? {
         Change::PreferNodeId(id) => LeadChange::Prefer { node: some(id) },

@@ -3,8 +3,8 @@
 use crate::admin::convert::{NewToken, join_token};
 use crate::api::convert::status;
 use crate::members::{Forecast, Members, Order, Pending, Refusal, RemovalUrgency, Wait, peer_address};
-use plantao_domain::layout::{self, MemberChange, Standing};
-use plantao_domain::outcome::What;
+use plantao_domain::layout::{self, DesiredRole, MemberChange};
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, View, rows};
 use plantao_message::Phrase;
 use plantao_node_base::entropy::Entropy;
@@ -34,15 +34,15 @@ pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::
 
 /// Whether `node` holds the root key, in which case its replacement will too.
 pub(super) fn keyed(view: &dyn View, node: u64) -> Result<bool, Error> {
-    Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(What::Node))?.description.keyed)
+    Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(ObjectKind::Node))?.description.keyed)
 }
 
-fn standing(of: Standing) -> i32 {
+fn standing(of: DesiredRole) -> i32 {
     match of {
-        Standing::Voter => v1::Standing::Voter,
-        Standing::Learner => v1::Standing::Learner,
-        Standing::Leaving => v1::Standing::Leaving,
-        Standing::Removed => v1::Standing::Removed,
+        DesiredRole::Voter => v1::Standing::Voter,
+        DesiredRole::Learner => v1::Standing::Learner,
+        DesiredRole::Leaving => v1::Standing::Leaving,
+        DesiredRole::Removed => v1::Standing::Removed,
     }
     .into()
 }
@@ -51,9 +51,9 @@ fn standing(of: Standing) -> i32 {
 pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
-            v1::Standing::Voter => Standing::Voter,
-            v1::Standing::Learner => Standing::Learner,
-            v1::Standing::Removed | v1::Standing::Leaving => Standing::Removed,
+            v1::Standing::Voter => DesiredRole::Voter,
+            v1::Standing::Learner => DesiredRole::Learner,
+            v1::Standing::Removed | v1::Standing::Leaving => DesiredRole::Removed,
             v1::Standing::Unspecified => {
                 return Err(Error::Invalid { field: "changes.to", why: Phrase("request-missing") });
             }
@@ -138,7 +138,7 @@ pub(super) fn step(of: &Pending) -> v1::MemberStep {
         Wait::OnlyCopy { files } => (v1::StepState::OnlyCopy, 0, files),
     };
     // A client that asked for a removal sees `Removed` as the goal, not the intermediate `Leaving`.
-    let to = if of.to == Standing::Leaving { Standing::Removed } else { of.to };
+    let to = if of.to == DesiredRole::Leaving { DesiredRole::Removed } else { of.to };
     v1::MemberStep { node_id: of.node, to: standing(to), state: state.into(), lag_entries, files }
 }
 
@@ -147,7 +147,7 @@ pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<V
     let standings = layout::standings(view)?;
     let mut nodes = Vec::new();
     for (id, row) in rows::every_node(view)? {
-        let decided = rows::standing(view, id)?;
+        let decided = rows::desired_role(view, id)?;
         let store = rows::store(view, id)?.filter(|store| store.retired_at.is_none());
         let member = seen.member(id.0);
         let address = peer_address(seen, id, &row.description);
@@ -161,7 +161,7 @@ pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<V
             medium: about.medium,
             peer_address: address,
             keyed: about.keyed,
-            standing: standing(standings.get(&id).copied().unwrap_or(Standing::Learner)),
+            standing: standing(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),
             member: member.is_some(),
             voter: member.is_some_and(|member| member.voter),
             lag_entries: seen.lag(id.0),

@@ -2,7 +2,7 @@
 
 mod convert_batches;
 
-use super::{PublicServices, any_caller, convert, refuse};
+use super::{PublicServices, any_caller, convert, to_status};
 use plantao_node_data::requests::BatchDraft;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
@@ -15,13 +15,14 @@ impl rpc::public::BatchService for PublicServices {
         request: Request<v1::WriteBatchRequest>,
     ) -> Result<Response<v1::WriteBatchResponse>, Status> {
         let (who, message) = (any_caller(&request)?, request.get_ref());
-        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;
-        let grouping = convert_batches::grouping(message).map_err(refuse)?;
-        let draft = |(number, write)| convert_batches::draft(write).map_err(|error| of_write(number, &refuse(error)));
+        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
+        let grouping = convert_batches::grouping(message).map_err(to_status)?;
+        let draft =
+            |(number, write)| convert_batches::draft(write).map_err(|error| of_write(number, &to_status(error)));
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
         let answers = self.0.write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
         let mut outcomes = Vec::with_capacity(drafts.len());
-        for (written, draft) in answers.map_err(refuse)?.into_iter().zip(&drafts) {
+        for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
             let is_kept = match draft {
                 BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
                     self.0.is_kept(written.index, draft).await

@@ -3,15 +3,15 @@
 use crate::api::convert::{self, Checked, wire};
 use crate::monitoring::{computers, units};
 use plantao_domain::computers::{
-    AllowPruning, AskHandover, Change, CollectSecrets, ComputerRow, DecideHandover, Remove, RestoreDeleted, Snapshot,
-    Standing, State, snapshots,
+    AllowPruning, AskHandover, BackupStatus, Change, CollectSecrets, ComputerRow, DecideHandover, Remove,
+    RestoreDeleted, Snapshot, State, snapshots,
 };
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, rows};
 use plantao_message::Phrase;
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::clinic::computers::NewComputer;
-use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
+use plantao_node_data::requests::{Draft, Error, ReadContext, Requests, Written};
 use plantao_proto::public::v1;
 
 /// The limit on incomplete snapshots in a response. It is small because a person reads the list.
@@ -90,7 +90,7 @@ pub(super) async fn secrets(
 pub(super) async fn list(
     requests: &Requests,
     keeper: &Keeper,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
 ) -> Checked<v1::ListComputersResponse> {
     let (view, now) = (requests.view(), requests.consensus().time());
     let by_links_ms = keeper.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
@@ -116,12 +116,12 @@ pub(super) async fn list(
 
 pub(super) async fn last_snapshots(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     message: &v1::ListSnapshotsRequest,
 ) -> Checked<v1::ListSnapshotsResponse> {
     let found = requests.computers(&actor).await?.into_iter().find(|row| row.name == message.name);
     let as_of = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
-    let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(What::Computer))?, as_of)?;
+    let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(ObjectKind::Computer))?, as_of)?;
     let snapshot =
         |one: &Snapshot| v1::ComputerSnapshot { id: one.id.to_vec().into(), arrived_at_ms: one.stored_at.millis() };
     Ok(v1::ListSnapshotsResponse {
@@ -135,7 +135,7 @@ fn unit_of(requests: &Requests, node: NodeId) -> Checked<bytes::Bytes> {
     Ok(rows::home_unit(requests.view(), node)?.map(|unit| wire(unit.as_bytes())).unwrap_or_default())
 }
 
-fn computer(row: &ComputerRow, standing: Standing, now: ClusterTime) -> v1::Computer {
+fn computer(row: &ComputerRow, standing: BackupStatus, now: ClusterTime) -> v1::Computer {
     let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
     let state = match standing.state {
         State::NoBackup => v1::BackupState::NoBackup,

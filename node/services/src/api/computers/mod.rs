@@ -2,7 +2,7 @@
 
 mod convert_computers;
 
-use super::{caller, convert, refuse};
+use super::{caller, convert, to_status};
 use crate::privacy::is_on_one_machine;
 use convert_computers as wire;
 use plantao_node_data::images::keeping::Keeper;
@@ -31,12 +31,12 @@ impl ComputerServices {
         draft: Result<Draft, Error>,
     ) -> Result<Written, Status> {
         let (who, canonical) = (caller(request)?, request.get_ref().encode_to_vec());
-        let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(refuse)?;
+        let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let written = match draft {
             Ok(draft) => self.requests.write(&who, header, method, &canonical, draft).await,
             Err(error) => Err(error),
         };
-        written.map_err(refuse)
+        written.map_err(to_status)
     }
 }
 
@@ -70,9 +70,9 @@ service! {
         &self,
         request: Request<v1::ListComputersRequest>,
     ) -> Result<Response<v1::ListComputersResponse>, Status> {
-        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?;
-        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(refuse)?;
-        let list = wire::list(&self.requests, &self.keeper, asked).await.map_err(refuse)?;
+        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
+        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(to_status)?;
+        let list = wire::list(&self.requests, &self.keeper, asked).await.map_err(to_status)?;
         Ok(Response::new(v1::ListComputersResponse { trial: self.is_trial(), ..list }))
     }
 
@@ -80,9 +80,9 @@ service! {
         &self,
         request: Request<v1::ListSnapshotsRequest>,
     ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
-        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?;
-        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(refuse)?;
-        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(refuse)?))
+        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
+        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(to_status)?;
+        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(to_status)?))
     }
 
     async fn collect_secrets(
@@ -92,7 +92,7 @@ service! {
         let message = request.get_ref();
         let draft = wire::collect(message, self.is_trial());
         let written = self.write(&request, ("CollectSecrets", &message.header), draft).await?;
-        let secrets = wire::secrets(&self.requests, &message.name, &written).await.map_err(refuse)?;
+        let secrets = wire::secrets(&self.requests, &message.name, &written).await.map_err(to_status)?;
         Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome(written), secrets }))
     }
 }

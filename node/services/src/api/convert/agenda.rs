@@ -6,14 +6,14 @@ use plantao_domain::outcome::Resource;
 use plantao_message::Phrase;
 use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::clinic::days::Days;
-use plantao_node_data::requests::clinic::vacancies::{FreeRoom, Wish};
+use plantao_node_data::requests::clinic::vacancies::{FreeRoom, VacancyQuery};
 
 pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
-    Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
+    Ok(parse_page_token(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
 }
 
 pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
-    place_token(item.1.slot.interval.start, item.0.as_bytes())
+    page_token(item.1.slot.interval.start, item.0.as_bytes())
 }
 
 pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<Slot> {
@@ -147,10 +147,10 @@ pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Check
 }
 
 /// Parses a search for free times.
-pub(crate) fn wish(request: &v1::FindFreeTimesRequest) -> Checked<Wish> {
+pub(crate) fn wish(request: &v1::FindFreeTimesRequest) -> Checked<VacancyQuery> {
     // The search ignores the room, so the unit's id serves as a placeholder.
     let wanted = request.slot.clone().map(|slot| v1::Slot { room_id: slot.unit_id.clone(), ..slot });
-    Ok(Wish {
+    Ok(VacancyQuery {
         slot: slot(wanted.as_ref())?,
         patient: optional(&request.patient_id, |id| patient_id("patient_id", id))?,
         moved: optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,

@@ -23,7 +23,7 @@ pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft>
         patient: patient_id("patient_id", &request.patient_id)?,
         unit: unit_id("unit_id", &request.unit_id)?,
         purposes: purposes.collect::<Checked<_>>()?,
-        valid_from: since_time("valid_from_ms", request.valid_from_ms)?,
+        valid_from: start_time("valid_from_ms", request.valid_from_ms)?,
         valid_until: match request.valid_until_ms {
             0 => None,
             millis => Some(modern_time("valid_until_ms", millis)?),

@@ -60,5 +60,5 @@ pub fn normal(text: &str) -> [Option<String>; 3] {
 
 /// For `plantao_node::fuzzing`: parses a page token and encodes it again.
 pub fn token(bytes: &[u8]) -> Option<Option<Bytes>> {
-    Some(place(bytes).ok()?.map(|(time, id)| place_token(time, &id)))
+    Some(parse_page_token(bytes).ok()?.map(|(time, id)| page_token(time, &id)))
 }

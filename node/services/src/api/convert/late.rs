@@ -2,11 +2,11 @@
 
 use plantao_client_core::time::format_rfc3339;
 use plantao_domain::Rejection;
-use plantao_node_data::requests::Late;
+use plantao_node_data::requests::DeadlineTimes;
 use plantao_proto::public::v1;
 
 /// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
-pub(super) fn explain_clock(rejection: &Rejection, late: Late, wired: &mut v1::Rejection) {
+pub(super) fn explain_clock(rejection: &Rejection, late: DeadlineTimes, wired: &mut v1::Rejection) {
     let [limit, now] = [late.not_after, late.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
     wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
@@ -32,7 +32,7 @@ mod tests {
             }
         };
         let time = |ms| ClusterTime::from_millis(ms).unwrap();
-        let named = told(Some(Late { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
+        let named = told(Some(DeadlineTimes { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
         for part in ["2026-11-23T12:00:00Z", "2026-11-23T12:10:00Z", "clock"] {
             assert!(named.message.contains(part), "{}", named.message);
         }

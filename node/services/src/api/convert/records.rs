@@ -7,11 +7,11 @@ use plantao_node_data::requests::{Chart, ChartRecord, Denial};
 const PINNED_KINDS_MAX: usize = 8;
 
 pub(crate) fn record_cursor(token: &[u8]) -> Checked<Option<RecordCursor>> {
-    Ok(place(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
+    Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
 }
 
 pub(crate) fn record_token(item: &(RecordId, rows::RecordRow)) -> Bytes {
-    place_token(item.1.authored_at, item.0.as_bytes())
+    page_token(item.1.authored_at, item.0.as_bytes())
 }
 
 pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> Checked<Draft> {
@@ -56,7 +56,7 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
         records: chart.records.into_iter().map(record).collect(),
         next_page_token: chart
             .next
-            .map(|last| place_token(last.authored_at, last.record.as_bytes()))
+            .map(|last| page_token(last.authored_at, last.record.as_bytes()))
             .unwrap_or_default(),
         pinned: chart.pinned.into_iter().map(record).collect(),
         more_pinned: chart.has_more_pinned,

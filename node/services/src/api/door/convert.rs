@@ -2,7 +2,7 @@
 
 use crate::door::{Admission, Door, Lack, Readiness};
 use plantao_domain::command::Tag;
-use plantao_domain::door::devices::{ExcuseDevice, NoteDevice, Reach};
+use plantao_domain::door::devices::{ExcuseDevice, GatewayEvidence, NoteDevice};
 use plantao_domain::door::{Browser, BrowserStatus, JudgeBrowsers};
 use plantao_domain::{ActorId, ClusterTime, Command, NodeId, digest, layout, rows};
 use plantao_message::Phrase;
@@ -112,7 +112,7 @@ pub(super) fn device(request: v1::NoteDeviceRequest, person: ActorId) -> Result<
         id: id(&device)?,
         kind,
         person,
-        reach: browser.map(|browser| Reach { browser, door_mark, page_mark }),
+        reach: browser.map(|browser| GatewayEvidence { browser, door_mark, page_mark }),
     })
 }
 

@@ -3,7 +3,7 @@
 mod convert;
 
 use super::people::convert::{may_see_protection, token};
-use super::{caller, refuse};
+use super::{caller, to_status};
 use crate::door::{Door, Knock, PageReport};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::transport::peer_identity;
@@ -16,10 +16,10 @@ use tonic::{Request, Response, Status};
 /// Refuses a web app on another server, which would not stop when this node does, and whose loopback port is unreachable.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn check_is_own_page<T>(request: &Request<T>) -> Result<(), Status> {
-    caller(request)?.check_is_page().map_err(refuse)?;
+    caller(request)?.check_is_page().map_err(to_status)?;
     let from = peer_identity(request)?.remote_addr.ip().to_canonical();
     // Binding succeeds only for an address of this server.
-    if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(refuse(Error::Denied)) }
+    if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(to_status(Error::Denied)) }
 }
 
 impl rpc::public::DoorPageService for Door {
@@ -30,7 +30,7 @@ impl rpc::public::DoorPageService for Door {
         check_is_own_page(&request)?;
         let v1::ReportPageRequest { serves_staff, visitor_port, revision } = request.into_inner();
         self.note_page(PageReport { serves_staff, visitor_port: visitor_port.try_into().unwrap_or(0) });
-        convert::for_page(self, revision).map(Response::new).map_err(refuse)
+        convert::for_page(self, revision).map(Response::new).map_err(to_status)
     }
 
     async fn note_browser(
@@ -39,9 +39,9 @@ impl rpc::public::DoorPageService for Door {
     ) -> Result<Response<v1::NoteBrowserResponse>, Status> {
         check_is_own_page(&request)?;
         let message = request.into_inner();
-        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
-        let browser = convert::id(&message.browser).map_err(refuse)?;
-        Door::note_browser(self, browser, message.kind, person.id).await.map_err(refuse)?;
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let browser = convert::id(&message.browser).map_err(to_status)?;
+        Door::note_browser(self, browser, message.kind, person.id).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteBrowserResponse {}))
     }
 
@@ -51,9 +51,10 @@ impl rpc::public::DoorPageService for Door {
     ) -> Result<Response<v1::NoteDeviceResponse>, Status> {
         check_is_own_page(&request)?;
         let message = request.into_inner();
-        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
-        let excused =
-            Door::note_device(self, convert::device(message, person.id).map_err(refuse)?).await.map_err(refuse)?;
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let excused = Door::note_device(self, convert::device(message, person.id).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::NoteDeviceResponse { excused }))
     }
 
@@ -71,7 +72,7 @@ impl rpc::public::DoorPageService for Door {
         request: Request<v1::CheckBrowserRequest>,
     ) -> Result<Response<v1::CheckBrowserResponse>, Status> {
         check_is_own_page(&request)?;
-        convert::check(self, &request.get_ref().browser).map(Response::new).map_err(refuse)
+        convert::check(self, &request.get_ref().browser).map(Response::new).map_err(to_status)
     }
 
     async fn admit_browser(
@@ -84,8 +85,8 @@ impl rpc::public::DoorPageService for Door {
         let person = token(&message.token).ok().map(|token| token.person);
         let knock = if message.early { Knock::Early { beside: &message.beside_node_ids } } else { Knock::Ordinary };
         let admission =
-            self.admit(convert::id(&message.browser).map_err(refuse)?, person, knock).await.map_err(refuse)?;
-        convert::admission(self, admission).map(Response::new).map_err(refuse)
+            self.admit(convert::id(&message.browser).map_err(to_status)?, person, knock).await.map_err(to_status)?;
+        convert::admission(self, admission).map(Response::new).map_err(to_status)
     }
 }
 
@@ -94,11 +95,11 @@ impl rpc::public::BrowserService for Door {
         &self,
         request: Request<v1::ListBrowsersRequest>,
     ) -> Result<Response<v1::ListBrowsersResponse>, Status> {
-        let actor = self.requests().caller(&caller(&request)?).await.map_err(refuse)?;
-        if !may_see_protection(self.requests().in_role(&actor, may_see_protection).map_err(refuse)?.role) {
-            return Err(refuse(Error::Denied));
+        let actor = self.requests().caller(&caller(&request)?).await.map_err(to_status)?;
+        if !may_see_protection(self.requests().in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+            return Err(to_status(Error::Denied));
         }
-        convert::list(self).map(Response::new).map_err(refuse)
+        convert::list(self).map(Response::new).map_err(to_status)
     }
 
     async fn excuse_device(
@@ -106,10 +107,10 @@ impl rpc::public::BrowserService for Door {
         request: Request<v1::ExcuseDeviceRequest>,
     ) -> Result<Response<v1::ExcuseDeviceResponse>, Status> {
         let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
-        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(refuse)?;
-        let draft = convert::excuse(message).map_err(refuse)?;
+        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(to_status)?;
+        let draft = convert::excuse(message).map_err(to_status)?;
         let written =
-            requests.write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft).await.map_err(refuse)?;
+            requests.write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft).await.map_err(to_status)?;
         Ok(Response::new(v1::ExcuseDeviceResponse { outcome: super::convert::outcome(written) }))
     }
 
@@ -118,10 +119,10 @@ impl rpc::public::BrowserService for Door {
         request: Request<v1::JudgeBrowsersRequest>,
     ) -> Result<Response<v1::JudgeBrowsersResponse>, Status> {
         let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
-        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(refuse)?;
-        let draft = convert::judgement(message).map_err(refuse)?;
+        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(to_status)?;
+        let draft = convert::judgement(message).map_err(to_status)?;
         let written =
-            requests.write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft).await.map_err(refuse)?;
+            requests.write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft).await.map_err(to_status)?;
         Ok(Response::new(v1::JudgeBrowsersResponse { outcome: super::convert::outcome(written) }))
     }
 }

@@ -3,7 +3,7 @@
 mod convert_files;
 
 use super::convert::{self, Checked};
-use super::{refuse, writes};
+use super::{to_status, writes};
 use convert_files::{query, removal_draft, restoration_draft, wire_file, withdrawal_draft};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -19,13 +19,13 @@ writes! {
         request: Request<v1::ListFilesRequest>,
     ) -> Result<Response<v1::ListFilesResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let query = query(request.get_ref()).map_err(refuse)?;
-        let page = requests.files(&actor, query).await.map_err(refuse)?;
+        let query = query(request.get_ref()).map_err(to_status)?;
+        let page = requests.files(&actor, query).await.map_err(to_status)?;
         let files = page.files.into_iter().map(|file| wire_file(file, &requests));
-        let next = page.next.map(|next| convert::place_token(next.at, next.image.as_bytes()));
+        let next = page.next.map(|next| convert::page_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {
             as_of: convert::as_of(&reading, requests.node()),
-            files: files.collect::<Checked<_>>().map_err(refuse)?,
+            files: files.collect::<Checked<_>>().map_err(to_status)?,
             next_page_token: next.unwrap_or_default(),
         }))
     }

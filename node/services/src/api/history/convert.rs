@@ -16,7 +16,7 @@ use tonic::Status;
 const AUTHOR_CHARS_MAX: usize = 300;
 
 /// The names of the patients and authors that appear in a restore plan.
-pub(super) struct Named {
+pub(super) struct PlanNames {
     pub(super) patients: Names,
     pub(super) authors: Authors,
 }
@@ -122,7 +122,7 @@ pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::L
 /// Converts a restore plan to a stream of responses: each item, then the summary.
 pub(super) fn plan(
     plan: &Plan,
-    names: &Named,
+    names: &PlanNames,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::PlanRestoreResponse, Status>> {
     use v1::plan_restore_response::Part;
@@ -134,7 +134,7 @@ pub(super) fn plan(
 /// Like [`plan`], for the items that are left after a restore was applied.
 pub(super) fn left(
     plan: &Plan,
-    names: &Named,
+    names: &PlanNames,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::ApplyRestoreResponse, Status>> {
     use v1::apply_restore_response::Part;
@@ -169,7 +169,7 @@ fn summary(plan: &Plan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
     }
 }
 
-fn item(item: &Item, names: &Named) -> v1::RestoreItem {
+fn item(item: &Item, names: &PlanNames) -> v1::RestoreItem {
     let name = |version| names.patients.get(&(item.patient, version)).cloned().unwrap_or_default();
     let (action, obstacle, holder) = match item.step {
         Step::Return => (v1::RestoreAction::Return, v1::RestoreObstacle::Unspecified, None),

@@ -2,7 +2,7 @@
 
 mod convert;
 
-use super::{PublicServices, caller, convert as common, refuse};
+use super::{PublicServices, caller, convert as common, to_status};
 use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
 use plantao_node_data::requests::undo::{Names, Plan};
@@ -25,10 +25,10 @@ impl rpc::public::HistoryService for PublicServices {
         request: Request<v1::ListAppointmentVersionsRequest>,
     ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
-        let history = requests.appointment_history(&actor, id).await.map_err(refuse)?;
-        let authors = requests.authors(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
-        let names = requests.author_names(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
+        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
+        let history = requests.appointment_history(&actor, id).await.map_err(to_status)?;
+        let authors = requests.authors(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
+        let names = requests.author_names(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
         Ok(Response::new(convert::history(common::as_of(&reading, requests.node()), history, (&authors, &names))))
     }
 
@@ -37,9 +37,9 @@ impl rpc::public::HistoryService for PublicServices {
         request: Request<v1::ListUnitChangesRequest>,
     ) -> Result<Response<v1::ListUnitChangesResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(refuse)?;
-        let since = common::modern_time("since_ms", request.get_ref().since_ms).map_err(refuse)?;
-        let found = self.0.unit_changes(&actor, unit, since).await.map_err(refuse)?;
+        let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(to_status)?;
+        let since = common::modern_time("since_ms", request.get_ref().since_ms).map_err(to_status)?;
+        let found = self.0.unit_changes(&actor, unit, since).await.map_err(to_status)?;
         Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.0.node()), found)))
     }
 
@@ -47,10 +47,10 @@ impl rpc::public::HistoryService for PublicServices {
         &self,
         request: Request<v1::DescribeRestoreScopeRequest>,
     ) -> Result<Response<v1::DescribeRestoreScopeResponse>, Status> {
-        let (scope, changed_by) = convert::to_describe(request.get_ref()).map_err(refuse)?;
+        let (scope, changed_by) = convert::to_describe(request.get_ref()).map_err(to_status)?;
         let network = caller(&request)?.leaf.identity.cluster().to_string();
         let (actor, _) = self.begin(&request, None).await?;
-        let description = self.0.describe_restore(&actor, scope, network, changed_by).await.map_err(refuse)?;
+        let description = self.0.describe_restore(&actor, scope, network, changed_by).await.map_err(to_status)?;
         Ok(Response::new(convert::description(&description)))
     }
 
@@ -60,11 +60,12 @@ impl rpc::public::HistoryService for PublicServices {
         &self,
         request: Request<v1::PlanRestoreRequest>,
     ) -> Result<Response<Self::PlanRestoreStream>, Status> {
-        let (scope, at) = convert::asked(request.get_ref().scope.as_ref(), request.get_ref().at_ms).map_err(refuse)?;
+        let (scope, at) =
+            convert::asked(request.get_ref().scope.as_ref(), request.get_ref().at_ms).map_err(to_status)?;
         let (actor, reading) = self.begin(&request, None).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.
-        self.0.check_restore(&actor, &scope, at).await.map_err(refuse)?;
+        self.0.check_restore(&actor, &scope, at).await.map_err(to_status)?;
         let requests = self.0.clone();
         let planned = async move {
             let plan = requests.plan_restore(&actor, &scope, at, None).await?;
@@ -73,7 +74,7 @@ impl rpc::public::HistoryService for PublicServices {
         };
         let answers = stream::once(planned).flat_map(|planned| match planned {
             Ok((plan, names, as_of)) => stream::iter(convert::plan(&plan, &names, as_of)),
-            Err(error) => stream::iter(vec![Err(refuse(error))]),
+            Err(error) => stream::iter(vec![Err(to_status(error))]),
         });
         Ok(Response::new(Box::pin(answers)))
     }
@@ -85,9 +86,9 @@ impl rpc::public::HistoryService for PublicServices {
         request: Request<v1::ApplyRestoreRequest>,
     ) -> Result<Response<Self::ApplyRestoreStream>, Status> {
         let who = caller(&request)?;
-        let restore = convert::restore(request.get_ref()).map_err(refuse)?;
+        let restore = convert::restore(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin(&request, None).await?;
-        self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(refuse)?;
+        self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
         let (told, done) = mpsc::channel(RESULTS_AHEAD);
         let requests = self.0.clone();
         // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
@@ -101,13 +102,13 @@ impl rpc::public::HistoryService for PublicServices {
         let done = ReceiverStream::new(done).map(|restored| Ok(convert::done(&restored)));
         let end = stream::once(applied).flat_map(|applied| match applied {
             Ok(Ok((left, names, as_of))) => stream::iter(convert::left(&left, &names, as_of)),
-            Ok(Err(error)) => stream::iter(vec![Err(refuse(error))]),
-            Err(_) => stream::iter(vec![Err(refuse(Error::Unknown))]),
+            Ok(Err(error)) => stream::iter(vec![Err(to_status(error))]),
+            Err(_) => stream::iter(vec![Err(to_status(Error::Unknown))]),
         });
         Ok(Response::new(Box::pin(done.chain(end))))
     }
 }
 
-fn named(requests: &Requests, patients: Names, plan: &Plan) -> Result<convert::Named, Error> {
-    Ok(convert::Named { patients, authors: requests.authors(plan.items.iter().map(|item| item.changed_by))? })
+fn named(requests: &Requests, patients: Names, plan: &Plan) -> Result<convert::PlanNames, Error> {
+    Ok(convert::PlanNames { patients, authors: requests.authors(plan.items.iter().map(|item| item.changed_by))? })
 }

@@ -2,8 +2,8 @@
 
 use crate::api::check::{NAME_CHARS_MAX, document, line};
 use crate::api::convert::{
-    Checked, as_of, consent_id, image_id, invalid, optional, outcome, patient_id, place, place_token, rejection, time,
-    unit_id, upload_id, wire,
+    Checked, as_of, consent_id, image_id, invalid, optional, outcome, page_token, parse_page_token, patient_id,
+    rejection, time, unit_id, upload_id, wire,
 };
 use bytes::Bytes;
 use plantao_domain::command::Sealed;
@@ -140,11 +140,11 @@ pub(super) fn variant(value: i32) -> Checked<Variant> {
 }
 
 pub(in crate::api) fn cursor(token: &[u8]) -> Checked<Option<ImageCursor>> {
-    Ok(place(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
+    Ok(parse_page_token(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
 }
 
 pub(super) fn token(item: &(ImageId, ImageRow)) -> Bytes {
-    place_token(item.1.taken_at, item.0.as_bytes())
+    page_token(item.1.taken_at, item.0.as_bytes())
 }
 
 pub(super) fn wire_upload(view: UploadView) -> v1::Upload {

@@ -41,13 +41,13 @@ impl ImageServices {
 
 pub(super) fn refuse(error: Error) -> Status {
     match error {
-        Error::Request(error) => super::refuse(error),
+        Error::Request(error) => super::to_status(error),
         error => convert::status(&error),
     }
 }
 
 fn refuse_request(error: requests::Error) -> Status {
-    super::refuse(error)
+    super::to_status(error)
 }
 
 /// Returns the next message of an upload stream, or `None` when the stream ends or its time is up.

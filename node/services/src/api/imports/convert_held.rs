@@ -4,7 +4,7 @@ use super::convert_imports::source;
 use crate::api::check::{DOCUMENT_BYTES_MAX, document, line};
 use crate::api::convert::{self, Checked, HELD_REASONS, invalid};
 use plantao_domain::imports::{HeldVerdict, NoteSource};
-use plantao_domain::rows::{HeldKey, HeldShelf, OPEN_TITLES_MAX, Shortfall, TITLE_BYTES_MAX};
+use plantao_domain::rows::{HeldKey, HeldList, OPEN_TITLES_MAX, Shortfall, TITLE_BYTES_MAX};
 use plantao_message::Phrase;
 use plantao_node_data::requests::imports::{HeldDraft, OpenSource, PlainRecord, SourceOf};
 use plantao_proto::imports::COMPARED_MAX;
@@ -39,8 +39,8 @@ pub(super) fn drafts(request: &v1::HoldItemsRequest) -> Checked<Vec<HeldDraft>> 
     })
 }
 
-pub(super) const fn shelf(request: &v1::ListHeldRequest) -> HeldShelf {
-    if request.with_record { HeldShelf::Records } else { HeldShelf::Markers }
+pub(super) const fn shelf(request: &v1::ListHeldRequest) -> HeldList {
+    if request.with_record { HeldList::Records } else { HeldList::Markers }
 }
 
 pub(super) fn settlement(request: &v1::SettleHeldRequest) -> Checked<(HeldVerdict, Vec<HeldKey>)> {

@@ -4,15 +4,15 @@ use crate::api::check::{APPOINTMENT_DOCUMENT_BYTES_MAX, REASON_CHARS_MAX, cpf, d
 use crate::api::convert::{self, Checked, bytes16, invalid, optional, wire};
 use bytes::Bytes;
 use plantao_domain::consents::NoteObjection;
-use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, NoteLabel, is_source_name};
+use plantao_domain::imports::{EVERY_MS_MAX, KeepReason, NoteImport, NoteLabel, is_source_name};
 use plantao_domain::rows::ItemCursor;
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
 use plantao_message::Phrase;
 use plantao_node_data::requests::Draft;
 use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::imports::{
-    Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, Kind, Nameless, Query, Step, UndoPart,
-    Wanted,
+    Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, ItemToCompare, Kind, Nameless, Query, Step,
+    UndoPart,
 };
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
@@ -109,27 +109,27 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
         v1::ItemKind::Patient => {
             let (name, birth_date) = (item.name.clone(), item.birth_date.clone());
             let (cpf, phone) = (cpf("items.cpf", &item.cpf)?, line("items.phone", &item.phone, 0, 64)?);
-            Wanted::Patient { cpf, phone, name, birth_date }
+            ItemToCompare::Patient { cpf, phone, name, birth_date }
         }
         v1::ItemKind::Record => {
             let patient = Some(&item.patient_id).filter(|id| !id.is_empty());
-            Wanted::Record {
+            ItemToCompare::Record {
                 patient: patient.map(|id| convert::patient_id("items.patient_id", id)).transpose()?,
                 nameless: item.nameless.as_ref().map(nameless).transpose()?,
             }
         }
-        v1::ItemKind::Consent => Wanted::Consent,
-        v1::ItemKind::Appointment => Wanted::Booking(booking(item.booking.as_ref())?),
+        v1::ItemKind::Consent => ItemToCompare::Consent,
+        v1::ItemKind::Appointment => ItemToCompare::Booking(booking(item.booking.as_ref())?),
         v1::ItemKind::Block => {
             let (resource, during, reason) = convert::block_parts(item.block.as_ref())?;
-            Wanted::Block { resource, during, reason }
+            ItemToCompare::Block { resource, during, reason }
         }
-        v1::ItemKind::Image => Wanted::File(Kind::Image),
-        v1::ItemKind::Document => Wanted::File(Kind::Document),
-        v1::ItemKind::Objection => Wanted::Objection,
+        v1::ItemKind::Image => ItemToCompare::File(Kind::Image),
+        v1::ItemKind::Document => ItemToCompare::File(Kind::Document),
+        v1::ItemKind::Objection => ItemToCompare::Objection,
         v1::ItemKind::Unspecified => return invalid("items.kind", Phrase("service-not-kind-version-knows")),
     };
-    let sha256 = if matches!(wanted, Wanted::Booking(_)) { &item.details_sha256 } else { &item.sha256 };
+    let sha256 = if matches!(wanted, ItemToCompare::Booking(_)) { &item.details_sha256 } else { &item.sha256 };
     if !matches!(sha256.len(), 0 | 32) {
         return invalid("items.sha256", Phrase("service-must-32-bytes"));
     }
@@ -214,7 +214,7 @@ fn finding(found: Finding) -> v1::ItemFinding {
 }
 
 pub(super) fn import_cursor(token: &[u8]) -> Checked<Option<(ClusterTime, ImportId)>> {
-    Ok(convert::place(token)?.map(|(begun_at, id)| (begun_at, ImportId::from_bytes(id))))
+    Ok(convert::parse_page_token(token)?.map(|(begun_at, id)| (begun_at, ImportId::from_bytes(id))))
 }
 
 pub(super) fn imports(page: ImportsPage, now: ClusterTime) -> v1::ListImportsResponse {
@@ -241,7 +241,7 @@ pub(super) fn imports(page: ImportsPage, now: ClusterTime) -> v1::ListImportsRes
     v1::ListImportsResponse {
         as_of: None,
         imports: imports.collect(),
-        next_page_token: page.next.map(|(at, id)| convert::place_token(at, id.as_bytes())).unwrap_or_default(),
+        next_page_token: page.next.map(|(at, id)| convert::page_token(at, id.as_bytes())).unwrap_or_default(),
         sources: sources.collect(),
     }
 }
@@ -281,9 +281,9 @@ const fn wire_step(step: Step) -> v1::UndoStep {
     match step {
         Step::Withdrawn => v1::UndoStep::Withdrawn,
         Step::Restored => v1::UndoStep::Restored,
-        Step::Left(Left::Changed) => v1::UndoStep::LeftChanged,
-        Step::Left(Left::Revoked) => v1::UndoStep::LeftRevoked,
-        Step::Left(Left::Taken) => v1::UndoStep::LeftTaken,
-        Step::Left(Left::Denied) => v1::UndoStep::LeftDenied,
+        Step::Left(KeepReason::Changed) => v1::UndoStep::LeftChanged,
+        Step::Left(KeepReason::Revoked) => v1::UndoStep::LeftRevoked,
+        Step::Left(KeepReason::Taken) => v1::UndoStep::LeftTaken,
+        Step::Left(KeepReason::Denied) => v1::UndoStep::LeftDenied,
     }
 }

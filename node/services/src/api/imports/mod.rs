@@ -6,7 +6,7 @@ mod convert_origins;
 
 pub(super) use convert_imports::put_draft;
 
-use super::{PublicServices, caller, convert, refuse, writes};
+use super::{PublicServices, caller, convert, to_status, writes};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::imports::{ImportDraft, UndoMode};
 use plantao_proto::public::v1;
@@ -22,9 +22,9 @@ writes! {
         &self,
         request: Request<v1::CompareItemsRequest>,
     ) -> Result<Response<v1::CompareItemsResponse>, Status> {
-        let (source, queries) = convert_imports::queries(request.get_ref()).map_err(refuse)?;
+        let (source, queries) = convert_imports::queries(request.get_ref()).map_err(to_status)?;
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let comparison = self.0.compare_items(&actor, source, queries).await.map_err(refuse)?;
+        let comparison = self.0.compare_items(&actor, source, queries).await.map_err(to_status)?;
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::CompareItemsResponse { as_of, ..convert_imports::comparison(comparison, &actor) }))
     }
@@ -52,9 +52,9 @@ writes! {
         request: Request<v1::ListImportsRequest>,
     ) -> Result<Response<v1::ListImportsResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(refuse)?;
-        let after = convert_imports::import_cursor(&token).map_err(refuse)?;
-        let page = self.0.list_imports(&actor, after, size).await.map_err(refuse)?;
+        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
+        let after = convert_imports::import_cursor(&token).map_err(to_status)?;
+        let page = self.0.list_imports(&actor, after, size).await.map_err(to_status)?;
         let (as_of, now) = (convert::as_of(&reading, self.0.node()), self.0.consensus().time());
         Ok(Response::new(v1::ListImportsResponse { as_of, ..convert_imports::imports(page, now) }))
     }
@@ -64,64 +64,64 @@ writes! {
         request: Request<v1::UndoImportRequest>,
     ) -> Result<Response<v1::UndoImportResponse>, Status> {
         let message = request.get_ref();
-        let import = convert::import_id("import_id", &message.import_id).map_err(refuse)?;
-        let after = convert::optional(&message.token, convert_imports::item_cursor).map_err(refuse)?;
+        let import = convert::import_id("import_id", &message.import_id).map_err(to_status)?;
+        let after = convert::optional(&message.token, convert_imports::item_cursor).map_err(to_status)?;
         let mode = if message.dry_run { UndoMode::Count } else { UndoMode::Apply };
         let (actor, _) = self.begin(&request, None).await?;
-        let part = Box::pin(self.0.undo_import(&actor, import, mode, after)).await.map_err(refuse)?;
+        let part = Box::pin(self.0.undo_import(&actor, import, mode, after)).await.map_err(to_status)?;
         Ok(Response::new(convert_imports::undo_part(part)))
     }
 
     async fn hold_items(&self, request: Request<v1::HoldItemsRequest>) -> Result<Response<v1::HoldItemsResponse>, Status> {
-        let import = convert::import_id("import_id", &request.get_ref().import_id).map_err(refuse)?;
-        let drafts = convert_held::drafts(request.get_ref()).map_err(refuse)?;
+        let import = convert::import_id("import_id", &request.get_ref().import_id).map_err(to_status)?;
+        let drafts = convert_held::drafts(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin(&request, None).await?;
-        Box::pin(self.0.hold_items(&actor, import, drafts)).await.map_err(refuse)?;
+        Box::pin(self.0.hold_items(&actor, import, drafts)).await.map_err(to_status)?;
         Ok(Response::new(v1::HoldItemsResponse {}))
     }
 
     async fn note_origins(&self, request: Request<v1::NoteOriginsRequest>) -> Result<Response<v1::NoteOriginsResponse>, Status> {
         let message = request.get_ref();
-        let import = convert::import_id("import_id", &message.import_id).map_err(refuse)?;
-        let drafts = convert_origins::drafts(message).map_err(refuse)?;
-        let erased = convert_origins::erased(message).map_err(refuse)?;
+        let import = convert::import_id("import_id", &message.import_id).map_err(to_status)?;
+        let drafts = convert_origins::drafts(message).map_err(to_status)?;
+        let erased = convert_origins::erased(message).map_err(to_status)?;
         let (actor, _) = self.begin(&request, None).await?;
-        Box::pin(self.0.note_origins((&actor, import), drafts, erased)).await.map_err(refuse)?;
+        Box::pin(self.0.note_origins((&actor, import), drafts, erased)).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 
     async fn settle_held(&self, request: Request<v1::SettleHeldRequest>) -> Result<Response<v1::SettleHeldResponse>, Status> {
-        let (verdict, keys) = convert_held::settlement(request.get_ref()).map_err(refuse)?;
+        let (verdict, keys) = convert_held::settlement(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin(&request, None).await?;
-        Box::pin(self.0.settle_held(&actor, verdict, keys)).await.map_err(refuse)?;
+        Box::pin(self.0.settle_held(&actor, verdict, keys)).await.map_err(to_status)?;
         Ok(Response::new(v1::SettleHeldResponse {}))
     }
 
     async fn list_held(&self, request: Request<v1::ListHeldRequest>) -> Result<Response<v1::ListHeldResponse>, Status> {
         let message = request.get_ref();
         let (requests, (actor, reading)) = self.open(&request, message.read.as_ref()).await?;
-        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
         let shelf = convert_held::shelf(message);
         let listed = requests.list_held(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
-        let ((items, next), as_of) = (listed.map_err(refuse)?, convert::as_of(&reading, self.0.node()));
+        let ((items, next), as_of) = (listed.map_err(to_status)?, convert::as_of(&reading, self.0.node()));
         let items = items.into_iter().map(convert::held_item).collect();
         Ok(Response::new(v1::ListHeldResponse { as_of, items, next_page_token: next.into() }))
     }
 
     async fn get_source(&self, request: Request<v1::GetSourceRequest>) -> Result<Response<v1::GetSourceResponse>, Status> {
-        let of = convert_held::source_of(request.get_ref()).map_err(refuse)?;
+        let of = convert_held::source_of(request.get_ref()).map_err(to_status)?;
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let source = requests.source(&actor, of).await.map_err(refuse)?;
+        let source = requests.source(&actor, of).await.map_err(to_status)?;
         Ok(Response::new(convert_held::wire_source(source, convert::as_of(&reading, self.0.node()))))
     }
 
     async fn note_source(&self, request: Request<v1::NoteSourceRequest>) -> Result<Response<v1::NoteSourceResponse>, Status> {
         let (who, message) = (caller(&request)?, request.get_ref());
-        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;
-        let (note, notes) = convert_held::source_note(message).map_err(refuse)?;
+        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
+        let (note, notes) = convert_held::source_note(message).map_err(to_status)?;
         let canonical = prost::Message::encode_to_vec(message);
         let written = Box::pin(self.0.note_source((&who, header, &canonical), note, notes)).await;
-        Ok(Response::new(v1::NoteSourceResponse { outcome: convert::outcome(written.map_err(refuse)?) }))
+        Ok(Response::new(v1::NoteSourceResponse { outcome: convert::outcome(written.map_err(to_status)?) }))
     }
 }
 
@@ -133,9 +133,9 @@ impl PublicServices {
         method: &'static str,
         draft: Result<ImportDraft, Error>,
     ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let (who, header) = (caller(request)?, convert::header(header, self.0.clock().now()).map_err(refuse)?);
+        let (who, header) = (caller(request)?, convert::header(header, self.0.clock().now()).map_err(to_status)?);
         let canonical = request.get_ref().encode_to_vec();
-        let written = self.0.write_for_import(&who, header, method, &canonical, draft.map_err(refuse)?).await;
-        Ok(convert::outcome(written.map_err(refuse)?))
+        let written = self.0.write_for_import(&who, header, method, &canonical, draft.map_err(to_status)?).await;
+        Ok(convert::outcome(written.map_err(to_status)?))
     }
 }

@@ -7,12 +7,13 @@ use bytes::Bytes;
 use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::provisional::{Resolve, Topic};
-use plantao_domain::rows::{self, Fate};
+use plantao_domain::rows::{self, DeliveryState};
 use plantao_domain::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed};
 use plantao_message::Phrase;
 use plantao_node_data::images::FileChunk;
 use plantao_node_data::requests::outbox::{
-    Action, Entry, Holder, Pending, PendingContent, PendingQuery, RequestState, Resolution, State, Wanted, Work,
+    Action, Entry, Holder, Pending, PendingContent, PendingQuery, RequestState, RequestedBooking, Resolution, State,
+    Work,
 };
 use plantao_node_data::requests::{Draft, ImageContent, Requests, Written};
 use plantao_proto::public::v1::{self, PendingAction, PendingTopic, ResultState};
@@ -85,20 +86,20 @@ pub(super) fn result(id: RequestId, state: RequestState) -> v1::RequestResult {
         RequestState::Delivered(row) => {
             (result.made_ms, result.decided_ms) = (row.made_at.millis(), row.decided_at.millis());
             match row.fate {
-                Fate::Confirmed { version } => {
+                DeliveryState::Confirmed { version } => {
                     result.version = version;
                     ResultState::Confirmed
                 }
-                Fate::Held { pending, code } => {
+                DeliveryState::Held { pending, code } => {
                     (result.pending_id, result.code) = (wire(pending.as_bytes()), code);
                     ResultState::Pending
                 }
-                Fate::Refused { code } => {
+                DeliveryState::Refused { code } => {
                     result.code = code;
                     ResultState::Refused
                 }
-                Fate::Resolved => ResultState::Resolved,
-                Fate::Discarded => ResultState::Discarded,
+                DeliveryState::Resolved => ResultState::Resolved,
+                DeliveryState::Discarded => ResultState::Discarded,
             }
         }
     };
@@ -202,7 +203,7 @@ fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent)
     })
 }
 
-fn wanted(wanted: Wanted) -> v1::Appointment {
+fn wanted(wanted: RequestedBooking) -> v1::Appointment {
     v1::Appointment {
         id: wire(wanted.id.as_bytes()),
         patient_id: wire(wanted.patient.as_bytes()),

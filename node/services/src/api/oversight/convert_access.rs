@@ -7,10 +7,10 @@ use crate::api::convert::{Checked, matter_id, role, wire};
 use crate::monitoring::units;
 use plantao_client_core::words::fold;
 use plantao_domain::audit::Action;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::ObjectKind;
 use plantao_domain::oversight::{self as rules, Grantee, ReviewRow};
 use plantao_domain::{Actor, Command, Role, rows};
-use plantao_node_data::requests::privacy::oversight::Known;
+use plantao_node_data::requests::privacy::oversight::ActorDescription;
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1;
 use plantao_text::say;
@@ -54,7 +54,7 @@ pub(super) fn with_access(desk: &Desk) -> Checked<Vec<v1::KnownActor>> {
 fn named(desk: &Desk, grantees: Vec<(Grantee, bool)>) -> Checked<Vec<v1::KnownActor>> {
     let mut all = Vec::new();
     for (grantee, has_access) in grantees {
-        let Known { id, login, name, roles, units } = desk.requests().known(&grantee, role)?;
+        let ActorDescription { id, login, name, roles, units } = desk.requests().known(&grantee, role)?;
         let (program, idle_days, unreviewed) = match grantee {
             Grantee::Person { is_unreviewed, idle_days, .. } => (false, idle_days, is_unreviewed),
             Grantee::Program { idle_days, .. } => (true, idle_days, false),
@@ -110,7 +110,7 @@ pub(super) async fn review(
         let (actors, partial) = seen_by(desk, actor, with_access(desk)?)?;
         return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
     }
-    let review = head(&rules::matter(view, request.number)?.ok_or(Error::NotFound(What::Matter))?)?;
+    let review = head(&rules::matter(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
     let actors = named(desk, rules::reviewed(view, request.number)?.into_iter().map(|one| (one, true)).collect())?;
     let (actors, partial) = seen_by(desk, actor, actors)?;
     let report = json!({

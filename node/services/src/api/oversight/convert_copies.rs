@@ -10,7 +10,7 @@ use plantao_domain::access::{Scope, scope};
 use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::directory::EntryId;
-use plantao_domain::images::Shelf;
+use plantao_domain::images::FileCategory;
 use plantao_domain::oversight::{self as rules, CopyRow};
 use plantao_domain::{Actor, ClusterTime, Command, Role, rows};
 use plantao_message::Phrase;
@@ -165,7 +165,7 @@ fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
         CopyItem::Record(record) => Item::Record(convert::chart_record(requests, record)),
         CopyItem::File(id, row, content) => {
             let file = whole_image(id, &row, Some(&content), requests)?;
-            if row.shelf() == Shelf::Images { Item::Image(file) } else { Item::Document(file) }
+            if row.shelf() == FileCategory::Images { Item::Image(file) } else { Item::Document(file) }
         }
     })
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use plantao_domain::archive::active_mail;
 use plantao_domain::audit::Action;
 use plantao_domain::oversight::{self as rules, AlertKind, AlertRow, Holiday, Matter, Settings};
-use plantao_domain::privacy::Holder;
+use plantao_domain::privacy::KeyHolder;
 use plantao_domain::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
 use plantao_message::Phrase;
 use plantao_node_data::requests::{Draft, Requests};
@@ -202,9 +202,9 @@ pub(super) async fn residency(
 pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
     let residence = |place: places::Place| {
         let (kind, node_id, copy_id) = match place.holder {
-            Holder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
-            Holder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
-            Holder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+            KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
+            KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
+            KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
         };
         let (confirmed_ms, basis) =
             (place.confirmed_at.map_or(0, ClusterTime::millis), place.basis.unwrap_or_default());
@@ -234,8 +234,8 @@ pub(super) async fn basis_draft(_: &Desk, _: &Actor, request: &v1::SetTransferBa
 pub(super) async fn country_draft(_: &Desk, _: &Actor, request: &v1::DeclareCountryRequest) -> Checked<Draft> {
     use v1::declare_country_request::Place;
     let holder = match &request.place {
-        Some(Place::NodeId(node)) => Holder::Node(NodeId(*node)),
-        Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
+        Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
+        Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
     Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, known_country(&request.country)?))))

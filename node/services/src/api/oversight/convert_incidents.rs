@@ -7,8 +7,8 @@ use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, optional,
 use crate::oversight::calendar::age;
 use crate::oversight::duties::Deadlines;
 use plantao_domain::audit::Action;
-use plantao_domain::outcome::What;
-use plantao_domain::oversight::{self as rules, Affected, Decision, EntryRow, IncidentRow, Phase, Scope, Step};
+use plantao_domain::outcome::ObjectKind;
+use plantao_domain::oversight::{self as rules, AffectedCounts, Decision, EntryRow, IncidentRow, Phase, Scope, Step};
 use plantao_domain::rows;
 use plantao_domain::{Actor, ClusterTime, Command};
 use plantao_message::Phrase;
@@ -123,8 +123,8 @@ fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
 }
 
 /// Counts the patients that `scope` affects. Blocks the thread.
-fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
-    let (requests, mut counted) = (desk.requests(), Affected::default());
+fn count(desk: &Desk, scope: &Scope) -> Checked<AffectedCounts> {
+    let (requests, mut counted) = (desk.requests(), AffectedCounts::default());
     let day = desk.zone.local(scope.end().min(requests.consensus().time())).date();
     for patient in rules::affected(requests.view(), scope)? {
         counted.patients += 1;
@@ -139,10 +139,10 @@ fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
 }
 
 /// Caches for each open incident its scope, the last audit entry that was examined, and the count at that entry.
-pub(super) type Counts = Arc<Mutex<BTreeMap<u32, (Scope, u64, Affected)>>>;
+pub(super) type Counts = Arc<Mutex<BTreeMap<u32, (Scope, u64, AffectedCounts)>>>;
 
 /// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
-fn recount_incident(desk: &Desk, number: u32, scope: Scope) -> Checked<Affected> {
+fn recount_incident(desk: &Desk, number: u32, scope: Scope) -> Checked<AffectedCounts> {
     let (view, counts) = (desk.requests().view(), || desk.counts.lock().unwrap_or_else(PoisonError::into_inner));
     let (head, known) = (rows::trail_head(view)?.sequence, counts().get(&number).cloned());
     let counted = match known {
@@ -165,7 +165,7 @@ pub(super) async fn incidents(
 }
 
 fn row_of(desk: &Desk, number: u32) -> Checked<IncidentRow> {
-    rules::matter(desk.requests().view(), number)?.ok_or(Error::NotFound(What::Matter))
+    rules::matter(desk.requests().view(), number)?.ok_or(Error::NotFound(ObjectKind::Matter))
 }
 
 pub(super) async fn file(
@@ -246,7 +246,7 @@ fn entry(desk: &Desk, EntryRow { entry, signed }: &EntryRow) -> Checked<v1::Inci
     Ok(v1::IncidentEntry { step: Some(step), text, done_ms, at_ms: signed.at.millis(), by, affected })
 }
 
-fn wire_scope(scope: &Scope, counted: Affected) -> (v1::IncidentScope, v1::AffectedCount) {
+fn wire_scope(scope: &Scope, counted: AffectedCounts) -> (v1::IncidentScope, v1::AffectedCount) {
     let mut shown = v1::IncidentScope { to_ms: scope.end().millis(), ..Default::default() };
     match scope {
         Scope::Actors { ids, period } => {
@@ -255,7 +255,7 @@ fn wire_scope(scope: &Scope, counted: Affected) -> (v1::IncidentScope, v1::Affec
         }
         Scope::Lost { place, keys_lost, .. } => (shown.lost_place, shown.keys_lost) = (place.clone(), *keys_lost),
     }
-    let Affected { patients, minors, elderly, without_age } = counted;
+    let AffectedCounts { patients, minors, elderly, without_age } = counted;
     (shown, v1::AffectedCount { patients, minors, elderly, without_age })
 }
 

@@ -5,7 +5,7 @@ use super::convert_desk::name;
 use super::{OversightServices as Desk, moment};
 use crate::api::convert::{Checked, wire};
 use crate::door::USE_NOTED_EVERY;
-use plantao_domain::door::rows::{VISITS_MAX, Visit, visits};
+use plantao_domain::door::rows::{GatewayUse, VISITS_MAX, visits};
 use plantao_domain::{NodeId, View, layout, lock, rows};
 use plantao_proto::public::v1::{self, LockState};
 use serde_json::{Value, json};
@@ -67,7 +67,7 @@ pub(super) fn door_json(theft: &v1::Theft) -> Value {
     json!({ "since": moment(theft.visits_since_ms), "incomplete": theft.visits_incomplete, "visits": visits })
 }
 
-fn visit(desk: &Desk, Visit { browser, person, first_at, last_at }: Visit) -> Checked<v1::DoorVisit> {
+fn visit(desk: &Desk, GatewayUse { browser, person, first_at, last_at }: GatewayUse) -> Checked<v1::DoorVisit> {
     let [a, b, c, ..] = browser.id.0;
     Ok(v1::DoorVisit {
         actor_id: person.map(|id| wire(id.as_bytes())).unwrap_or_default(),

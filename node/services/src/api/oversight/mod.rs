@@ -13,7 +13,7 @@ pub(super) use convert_inventory::clinic_name;
 pub(super) use convert_desk::known_country;
 
 use super::convert::{self, Checked};
-use super::{PublicServices, caller, refuse};
+use super::{PublicServices, caller, to_status};
 use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_store::chunks::zone::Zone;
@@ -88,12 +88,12 @@ macro_rules! methods {
                     let draft = $draft(self, &requests.caller(&who).await?, message).await?;
                     requests.write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
                 };
-                Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(refuse)?) }))
+                Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(to_status)?) }))
             })*
 
             $(async fn $read(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
                 let (actor, reading) = self.common.begin(&request, request.get_ref().read.as_ref()).await?;
-                let answer = $answer(self, &actor, request.get_ref()).await.map_err(refuse)?;
+                let answer = $answer(self, &actor, request.get_ref()).await.map_err(to_status)?;
                 Ok(Response::new(v1::$response { as_of: convert::as_of(&reading, self.requests().node()), ..answer }))
             })*
         }

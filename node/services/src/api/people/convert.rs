@@ -16,7 +16,7 @@ use plantao_domain::people::{
 use plantao_domain::rows::{self, PersonRow};
 use plantao_domain::{ActorId, Command, Outcome, Role, Sealed, View, waits};
 use plantao_message::Phrase;
-use plantao_node_data::requests::people::caller::Named;
+use plantao_node_data::requests::people::caller::CallerCredential;
 use plantao_node_data::requests::people::sessions::{Attempt, Claim, Enrolment, PasswordChange, Token};
 use plantao_node_data::requests::people::{OpenEmergency, Profile};
 use plantao_node_data::requests::{Caller, Draft, Error, Requests, Written, role_of};
@@ -33,7 +33,7 @@ const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
     let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
     if let Some(held) = text(PROGRAM_KEY) {
-        let person = Some(Named::Program(token(held)?));
+        let person = Some(CallerCredential::Program(token(held)?));
         return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
     }
     let name = metadata
@@ -41,8 +41,8 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
         .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
     let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
         (None, None, None, None) => None,
-        (Some(session), None, None, None) => Some(Named::Session(token(session)?)),
-        (None, Some(id), Some(kind), Some(name)) => Some(Named::Asserted {
+        (Some(session), None, None, None) => Some(CallerCredential::Session(token(session)?)),
+        (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
             id: line(USER_ID_KEY, id, 1, 128)?,
             kind: kind.parse().map_err(|_| Error::Denied)?,
             name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,

@@ -2,7 +2,7 @@
 
 pub(super) mod convert;
 
-use super::{PublicServices, caller, refuse, writes};
+use super::{PublicServices, caller, to_status, writes};
 use plantao_node_data::requests::people::sessions::Call;
 use plantao_node_data::requests::{Caller, Header};
 use plantao_proto::public::v1;
@@ -24,9 +24,9 @@ writes! {
         request: Request<v1::ListPeopleRequest>,
     ) -> Result<Response<v1::ListPeopleResponse>, Status> {
         let (requests, (actor, _)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let found = requests.people(&actor).await.map_err(refuse)?;
+        let found = requests.people(&actor).await.map_err(to_status)?;
         let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &requests));
-        let people = people.collect::<Result<_, _>>().map_err(refuse)?;
+        let people = people.collect::<Result<_, _>>().map_err(to_status)?;
         Ok(Response::new(v1::ListPeopleResponse { people }))
     }
 
@@ -35,20 +35,20 @@ writes! {
         request: Request<v1::ListEmergenciesRequest>,
     ) -> Result<Response<v1::ListEmergenciesResponse>, Status> {
         let (requests, (actor, _)) = self.open(&request, request.get_ref().read.as_ref()).await?;
-        let emergencies = requests.emergencies(&actor).await.map_err(refuse)?.into_iter().map(convert::emergency).collect();
+        let emergencies = requests.emergencies(&actor).await.map_err(to_status)?.into_iter().map(convert::emergency).collect();
         Ok(Response::new(v1::ListEmergenciesResponse { emergencies }))
     }
 }
 
 fn page<T>(request: &Request<T>) -> Result<Caller, Status> {
     let caller = caller(request)?;
-    caller.check_is_page().map_err(refuse)?;
+    caller.check_is_page().map_err(to_status)?;
     Ok(caller)
 }
 
 impl PublicServices {
     fn header(&self, header: Option<&v1::RequestHeader>) -> Result<Header, Status> {
-        convert::header(header, self.0.clock().now()).map_err(refuse)
+        convert::header(header, self.0.clock().now()).map_err(to_status)
     }
 }
 
@@ -57,10 +57,13 @@ impl rpc::public::SessionService for PublicServices {
         &self,
         request: Request<v1::GetInvitationRequest>,
     ) -> Result<Response<v1::GetInvitationResponse>, Status> {
-        self.0.require_majority(&page(&request)?).map_err(refuse)?;
-        let row =
-            self.0.invitation(&convert::token(&request.get_ref().token).map_err(refuse)?).await.map_err(refuse)?;
-        convert::invitation(&self.0, &row).map(Response::new).map_err(refuse)
+        self.0.require_majority(&page(&request)?).map_err(to_status)?;
+        let row = self
+            .0
+            .invitation(&convert::token(&request.get_ref().token).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
+        convert::invitation(&self.0, &row).map(Response::new).map_err(to_status)
     }
 
     async fn enrol(&self, request: Request<v1::EnrolRequest>) -> Result<Response<v1::EnrolResponse>, Status> {
@@ -70,7 +73,7 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written = self.0.enrol(call, convert::enrolment(message).map_err(refuse)?).await.map_err(refuse)?;
+        let written = self.0.enrol(call, convert::enrolment(message).map_err(to_status)?).await.map_err(to_status)?;
         Ok(Response::new(v1::EnrolResponse { outcome: convert::outcome(written) }))
     }
 
@@ -81,7 +84,8 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let (written, id) = self.0.sign_in(call, convert::attempt(message).map_err(refuse)?).await.map_err(refuse)?;
+        let (written, id) =
+            self.0.sign_in(call, convert::attempt(message).map_err(to_status)?).await.map_err(to_status)?;
         let answer = convert::signed_in(message, written, id);
         if !answer.token.is_empty() && message.code.is_empty() {
             convert::note_router_user(&self.0, call.caller, id, &message.router_address).await;
@@ -99,8 +103,8 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let change = convert::password_change(message).map_err(refuse)?;
-        let written = self.0.change_password(call, change).await.map_err(refuse)?;
+        let change = convert::password_change(message).map_err(to_status)?;
+        let written = self.0.change_password(call, change).await.map_err(to_status)?;
         Ok(Response::new(v1::ChangePasswordResponse { outcome: convert::outcome(written) }))
     }
 
@@ -111,7 +115,8 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written = self.0.sign_out(call, convert::token(&message.token).map_err(refuse)?).await.map_err(refuse)?;
+        let written =
+            self.0.sign_out(call, convert::token(&message.token).map_err(to_status)?).await.map_err(to_status)?;
         Ok(Response::new(v1::SignOutResponse { outcome: convert::outcome(written) }))
     }
 
@@ -120,8 +125,8 @@ impl rpc::public::SessionService for PublicServices {
         request: Request<v1::GetSessionRequest>,
     ) -> Result<Response<v1::GetSessionResponse>, Status> {
         let read = request.get_ref().read.as_ref();
-        let requests = self.seeing(&page(&request)?, read);
-        requests.settle(convert::consistency(read).map_err(refuse)?).await.map_err(refuse)?;
-        convert::session(&requests, &request.get_ref().token).map(Response::new).map_err(refuse)
+        let requests = self.request_layer_for(&page(&request)?, read);
+        requests.settle(convert::consistency(read).map_err(to_status)?).await.map_err(to_status)?;
+        convert::session(&requests, &request.get_ref().token).map(Response::new).map_err(to_status)
     }
 }

@@ -74,7 +74,8 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
         ..v1::Rotation::default()
     };
     let Stage::Switched { at, purge: number } = row.stage else { return Ok(shown) };
-    for (node, _) in layout::standings(view)?.into_iter().filter(|(_, standing)| *standing != layout::Standing::Removed)
+    for (node, _) in
+        layout::standings(view)?.into_iter().filter(|(_, standing)| *standing != layout::DesiredRole::Removed)
     {
         if purge::purged(view, node)?.number < number.unwrap_or(u64::MAX) {
             shown.unpurged_nodes.push(node_name(view, node)?);

@@ -6,12 +6,12 @@ use crate::api::convert::{Checked, as_of, copy_id, invalid, next, optional, page
 use crate::privacy::{Place, PlaceState, Report, erasure_list_complete_until, is_list_unchecked};
 use bytes::Bytes;
 use plantao_domain::audit::Action;
-use plantao_domain::outcome::What;
-use plantao_domain::privacy::{self, Basis, ErasureRow, Holder, Interruption, Retention, Stage};
+use plantao_domain::outcome::ObjectKind;
+use plantao_domain::privacy::{self, Basis, ErasureRow, Interruption, KeyHolder, Retention, Stage};
 use plantao_domain::{Actor, Command, NodeId, PatientId, View, rows, waits};
 use plantao_message::Phrase;
 use plantao_node_data::requests::privacy::OpenHold;
-use plantao_node_data::requests::{Asked, Draft, Error, Requests};
+use plantao_node_data::requests::{Draft, Error, ReadContext, Requests};
 use plantao_proto::public::v1;
 
 /// A reason must fit the number of a lawsuit and a few sentences.
@@ -63,8 +63,8 @@ pub(super) fn release_draft(request: &v1::ReleasePatientRequest) -> Checked<Draf
 pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<Draft> {
     use v1::declare_destroyed_request::Place;
     let holder = match &request.place {
-        Some(Place::NodeId(node)) => Holder::Node(NodeId(*node)),
-        Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
+        Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
+        Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
     Ok(Draft::Plain(match request.stolen {
@@ -73,7 +73,7 @@ pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<
     }))
 }
 
-pub(super) async fn privacy(requests: &Requests, (actor, reading): Asked) -> Checked<v1::GetPrivacyResponse> {
+pub(super) async fn privacy(requests: &Requests, (actor, reading): ReadContext) -> Checked<v1::GetPrivacyResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let head = rows::privacy_head(view)?;
@@ -88,7 +88,7 @@ pub(super) async fn privacy(requests: &Requests, (actor, reading): Asked) -> Che
 
 pub(super) async fn erasures(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     request: &v1::ListErasuresRequest,
 ) -> Checked<v1::ListErasuresResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
@@ -107,12 +107,12 @@ pub(super) async fn erasures(
 
 pub(super) async fn report(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     number: u32,
 ) -> Checked<v1::GetErasureReportResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
-    let row = rows::erasure(view, number)?.ok_or(Error::NotFound(What::Erasure))?;
+    let row = rows::erasure(view, number)?.ok_or(Error::NotFound(ObjectKind::Erasure))?;
     let Some(report) = Report::of(view, row)? else {
         return invalid("number", Phrase("service-erasure-not-carried-out"));
     };
@@ -130,7 +130,10 @@ pub(super) async fn report(
     })
 }
 
-pub(super) async fn erasure_list(requests: &Requests, (actor, reading): Asked) -> Checked<v1::GetErasureListResponse> {
+pub(super) async fn erasure_list(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+) -> Checked<v1::GetErasureListResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     if is_list_unchecked(view)? {
@@ -142,7 +145,7 @@ pub(super) async fn erasure_list(requests: &Requests, (actor, reading): Asked) -
 
 pub(super) async fn retention(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     request: &v1::GetRetentionRequest,
 ) -> Checked<v1::GetRetentionResponse> {
     let mut answer = v1::GetRetentionResponse { as_of: as_of(&reading, requests.node()), ..Default::default() };
@@ -158,7 +161,7 @@ pub(super) async fn retention(
 
 pub(super) async fn expired(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     request: &v1::ListExpiredRequest,
 ) -> Checked<v1::ListExpiredResponse> {
     let (size, after) = page_of_patients(request.page.as_ref())?;
@@ -172,7 +175,7 @@ pub(super) async fn expired(
 
 pub(super) async fn holds(
     requests: &Requests,
-    (actor, reading): Asked,
+    (actor, reading): ReadContext,
     request: &v1::ListHoldsRequest,
 ) -> Checked<v1::ListHoldsResponse> {
     let (size, after) = page_of_patients(request.page.as_ref())?;
@@ -267,9 +270,9 @@ fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
 
 fn place(place: &Place) -> v1::ErasurePlace {
     let (kind, node_id, copy_id) = match place.holder {
-        Holder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
-        Holder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
-        Holder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+        KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
+        KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
+        KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
     };
     let (state, since_ms) = match place.state {
         PlaceState::Waiting => (v1::PlaceState::Waiting, 0),

@@ -3,7 +3,7 @@
 mod convert_keys;
 mod convert_privacy;
 
-use super::{convert, refuse, writes};
+use super::{convert, to_status, writes};
 use convert_privacy as wire;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -24,7 +24,7 @@ writes! {
 
     async fn get_privacy(&self, request: Request<v1::GetPrivacyRequest>) -> Result<Response<v1::GetPrivacyResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::privacy(&self.0, asked).await.map(Response::new).map_err(refuse)
+        wire::privacy(&self.0, asked).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_erasures(
@@ -32,7 +32,7 @@ writes! {
         request: Request<v1::ListErasuresRequest>,
     ) -> Result<Response<v1::ListErasuresResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::erasures(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+        wire::erasures(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn get_erasure_report(
@@ -40,7 +40,7 @@ writes! {
         request: Request<v1::GetErasureReportRequest>,
     ) -> Result<Response<v1::GetErasureReportResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::report(&self.0, asked, request.get_ref().number).await.map(Response::new).map_err(refuse)
+        wire::report(&self.0, asked, request.get_ref().number).await.map(Response::new).map_err(to_status)
     }
 
     async fn get_erasure_list(
@@ -48,7 +48,7 @@ writes! {
         request: Request<v1::GetErasureListRequest>,
     ) -> Result<Response<v1::GetErasureListResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::erasure_list(&self.0, asked).await.map(Response::new).map_err(refuse)
+        wire::erasure_list(&self.0, asked).await.map(Response::new).map_err(to_status)
     }
 
     async fn load_erasure_list(
@@ -56,7 +56,7 @@ writes! {
         request: Request<v1::LoadErasureListRequest>,
     ) -> Result<Response<v1::LoadErasureListResponse>, Status> {
         let (actor, _) = self.begin(&request, None).await?;
-        let loaded = self.0.load_erasure_list(&actor, &request.get_ref().list).await.map_err(refuse)?;
+        let loaded = self.0.load_erasure_list(&actor, &request.get_ref().list).await.map_err(to_status)?;
         Ok(Response::new(v1::LoadErasureListResponse {
             verified: loaded.is_verified,
             until_ms: loaded.until_ms,
@@ -71,16 +71,16 @@ writes! {
         request: Request<v1::GetRetentionRequest>,
     ) -> Result<Response<v1::GetRetentionResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::retention(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+        wire::retention(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_expired(&self, request: Request<v1::ListExpiredRequest>) -> Result<Response<v1::ListExpiredResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::expired(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+        wire::expired(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_holds(&self, request: Request<v1::ListHoldsRequest>) -> Result<Response<v1::ListHoldsResponse>, Status> {
         let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        wire::holds(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+        wire::holds(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 }

@@ -3,7 +3,7 @@
 
 mod convert_repositories;
 
-use super::{caller, refuse};
+use super::{caller, to_status};
 use bytes::Bytes;
 use convert_repositories::{access, file, kind, server, start_of_id, status};
 use plantao_message::Phrase;
@@ -18,7 +18,7 @@ pub struct RepositoryServices(pub Repositories);
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn from_page<T>(request: Request<T>) -> Result<T, Status> {
-    caller(&request)?.check_is_page().map_err(refuse)?;
+    caller(&request)?.check_is_page().map_err(to_status)?;
     Ok(request.into_inner())
 }
 
@@ -39,10 +39,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let after = match &*message.page_token {
             [] => None,
             token => Some(token.try_into().map_err(|_| {
-                refuse(Error::Invalid { field: "page_token", why: Phrase("service-not-issued-by-cluster") })
+                to_status(Error::Invalid { field: "page_token", why: Phrase("service-not-issued-by-cluster") })
             })?),
         };
-        let kind = kind(message.kind()).map_err(refuse)?;
+        let kind = kind(message.kind()).map_err(to_status)?;
         let page = self.0.list(&access(message.access), kind, after).await.map_err(status)?;
         let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {
             name: Bytes::copy_from_slice(name),
@@ -59,7 +59,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ReadRepositoryFileRequest>,
     ) -> Result<Response<v1::ReadRepositoryFileResponse>, Status> {
         let message = from_page(request)?;
-        let (file, range) = (file(message.file).map_err(refuse)?, (message.offset, message.length));
+        let (file, range) = (file(message.file).map_err(to_status)?, (message.offset, message.length));
         let (bytes, data) = self.0.read(&access(message.access), file, range).await.map_err(status)?;
         Ok(Response::new(v1::ReadRepositoryFileResponse { bytes, data }))
     }
@@ -69,7 +69,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::AdmitRepositoryFileRequest>,
     ) -> Result<Response<v1::AdmitRepositoryFileResponse>, Status> {
         let head = from_page(request)?;
-        self.0.admit(&access(head.access), file(head.file).map_err(refuse)?, head.bytes).await.map_err(status)?;
+        self.0.admit(&access(head.access), file(head.file).map_err(to_status)?, head.bytes).await.map_err(status)?;
         Ok(Response::new(v1::AdmitRepositoryFileResponse {}))
     }
 
@@ -80,7 +80,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let mut messages = from_page(request)?;
         let first = messages.message().await?.unwrap_or_default();
         let head = first.head.unwrap_or_default();
-        let file = file(head.file).map_err(refuse)?;
+        let file = file(head.file).map_err(to_status)?;
         let mut admitted = self.0.begin(&access(head.access), file, head.bytes).await.map_err(status)?;
         admitted.push(first.data).map_err(status)?;
         while let Some(message) = messages.message().await? {
@@ -95,7 +95,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::DeleteRepositoryFileRequest>,
     ) -> Result<Response<v1::DeleteRepositoryFileResponse>, Status> {
         let message = from_page(request)?;
-        self.0.delete(&access(message.access), file(message.file).map_err(refuse)?).await.map_err(status)?;
+        self.0.delete(&access(message.access), file(message.file).map_err(to_status)?).await.map_err(status)?;
         Ok(Response::new(v1::DeleteRepositoryFileResponse {}))
     }
 
@@ -120,7 +120,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ReportCompleteBackupRequest>,
     ) -> Result<Response<v1::ReportCompleteBackupResponse>, Status> {
         let message = from_page(request)?;
-        let snapshot = start_of_id(&message.snapshot).map_err(refuse)?;
+        let snapshot = start_of_id(&message.snapshot).map_err(to_status)?;
         self.0.report_complete(&access(message.access), snapshot).await.map_err(status)?;
         Ok(Response::new(v1::ReportCompleteBackupResponse {}))
     }

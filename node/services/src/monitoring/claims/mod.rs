@@ -199,7 +199,9 @@ impl Claims {
     /// Returns the finding that so many disks are full that nothing is written, if that is so.
     pub(crate) fn full_disks(&self, status: &Status) -> Option<Finding> {
         let voters = status.members.iter().filter(|member| member.voter).count();
-        self.consensus().disks_stop_writes().map(|full| causes::DISKS_STOP_WRITES.with([&full.len(), &voters]))
+        self.consensus()
+            .low_disks_that_block_writes()
+            .map(|full| causes::DISKS_STOP_WRITES.with([&full.len(), &voters]))
     }
 
     /// Returns the site that holds a majority of the voters, if there is one.
@@ -291,7 +293,7 @@ impl Claims {
         }
         let units = || computers.iter().map(|(_, computer)| computer).filter(|computer| computer.is_unit);
         let lacks_unit = units().filter(|unit| unit.serves()).count() < units().count().min(2);
-        let has_spare = topology.spare() > Some(0) && !lacks_unit && consensus.disks_stop_writes().is_none();
+        let has_spare = topology.spare() > Some(0) && !lacks_unit && consensus.low_disks_that_block_writes().is_none();
         let oldest = voters().filter(|voter| voter.stores()).filter_map(|voter| Some(voter.signs?.age)).max();
         if let Some(age) = oldest.filter(|_| has_spare) {
             return Ok(State::from_evidence(Claim::Spare, age));
@@ -306,8 +308,8 @@ impl Claims {
     /// Each Hello compares the data of two nodes. Two learners do not greet each other.
     fn same_data(&self, status: &Status) -> State {
         let (chains, name) = (self.consensus().chains(), |node| links::name(status, node));
-        let is_suspended = self.consensus().recognition().suspension().is_some();
-        if let Some(peer) = chains.undecided().into_iter().find(|_| !is_suspended) {
+        let is_suspended = self.consensus().rollback_detector().suspension().is_some();
+        if let Some(peer) = chains.undecided_peers().into_iter().find(|_| !is_suspended) {
             return State::Fails(
                 causes::DATA_DIFFER.with([&name(status.node.min(peer)), &name(status.node.max(peer))]),
             );

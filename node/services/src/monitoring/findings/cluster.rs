@@ -6,8 +6,8 @@ use crate::monitoring::finding::{Finding, Severity, Urgency, kinds};
 use crate::monitoring::links;
 use plantao_message::text;
 use plantao_node_raft::consensus::{Link, Objection, Suspension};
-use plantao_node_raft::transport::Way;
-use plantao_node_store::storage::starts::Lacks;
+use plantao_node_raft::transport::RouteKind;
+use plantao_node_store::storage::starts::LostData;
 use plantao_text::notices::Trouble;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -207,7 +207,8 @@ fn cut_links(cluster: &Cluster, found: &mut Vec<Finding>) {
     {
         let (from, to) = (link.from, link.to);
         // Calling the address of a node behind NAT would test nothing.
-        let is_called = |node| cluster.links.iter().any(|it| it.to == node && it.reachable && it.way == Way::Direct);
+        let is_called =
+            |node| cluster.links.iter().any(|it| it.to == node && it.reachable && it.way == RouteKind::Direct);
         let (caller, called) = if is_mutual && !is_called(to) && is_called(from) { (to, from) } else { (from, to) };
         let cut = if is_mutual { LINK_CUT } else { LINK_HALF_CUT }.with([
             &cluster.name_of(from),
@@ -273,9 +274,9 @@ fn identities(cluster: &Cluster, found: &mut Vec<Finding>) {
         Some(Suspension::OldCopy(old_copy)) => {
             let remedy = rejoin(cluster.us, old_copy.told_by);
             match old_copy.lacks {
-                Lacks::Start => OLD_COPY_STARTED.with([&remedy]),
-                Lacks::Entries { had, has } => OLD_COPY_ENDS_EARLY.with([&has, &had, &remedy]),
-                Lacks::Vote => OLD_COPY_LACKS_VOTE.with([&remedy]),
+                LostData::Start => OLD_COPY_STARTED.with([&remedy]),
+                LostData::Entries { had, has } => OLD_COPY_ENDS_EARLY.with([&has, &had, &remedy]),
+                LostData::Vote => OLD_COPY_LACKS_VOTE.with([&remedy]),
             }
         }
     });

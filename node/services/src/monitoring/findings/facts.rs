@@ -17,7 +17,7 @@ use plantao_node_data::requests::Error;
 use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::peer_memory::Refused;
 use plantao_node_raft::consensus::profile::snapshot_distance;
-use plantao_node_raft::consensus::{Ahead, DiskFault, Link, MemberStatus, Status, Suspension};
+use plantao_node_raft::consensus::{DiskFault, Link, MemberStatus, Status, Suspension, TimeAhead};
 use plantao_node_raft::transport::ReloadStatus;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -189,7 +189,7 @@ pub(super) struct Cluster {
     pub(super) full_disks: Option<Finding>,
     /// The silent node through which this one last reached another that is silent too.
     pub(super) lost_relay: Option<u64>,
-    pub(super) time_ahead: Option<Ahead>,
+    pub(super) time_ahead: Option<TimeAhead>,
     pub(super) clock_skew_max: Duration,
     /// Why this node takes no part.
     pub(super) suspension: Option<Suspension>,
@@ -244,7 +244,7 @@ impl Cluster {
                 medium: description.map(|it| it.medium.clone()).unwrap_or_default(),
                 is_voter: one.voter,
                 is_heard: signs.is_some(),
-                is_sound: answers && !consensus.stores_nothing(one.id),
+                is_sound: answers && !consensus.cannot_store(one.id),
                 lag: one.matched.filter(|_| !keeps_up).map(|matched| status.last_index.saturating_sub(matched)),
                 disk: consensus.disk_fault(one.id),
                 is_disk_low: low_disks.contains(&one.id),
@@ -272,9 +272,9 @@ impl Cluster {
             lost_relay: consensus.reachability().lost_relay(),
             time_ahead: consensus.ahead(),
             clock_skew_max: survey.setup.clock_skew_max,
-            suspension: consensus.recognition().suspension(),
-            is_led_elsewhere: consensus.recognition().is_led_elsewhere(),
-            refused: consensus.recognition().refused(),
+            suspension: consensus.rollback_detector().suspension(),
+            is_led_elsewhere: consensus.rollback_detector().peer_reports_leader(),
+            refused: consensus.rollback_detector().refused(),
             links,
         })
     }

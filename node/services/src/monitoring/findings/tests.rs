@@ -12,9 +12,9 @@ use plantao_client_core::transport::names::Lookup;
 use plantao_node_data::archive;
 use plantao_node_data::images::keeping::DirectoryState;
 use plantao_node_data::requests::outbox::{Mirror, State};
-use plantao_node_raft::consensus::{Ahead, DiskFault, Link, Suspension};
-use plantao_node_raft::transport::{ReloadStatus, Way};
-use plantao_node_store::storage::starts::{Lacks, OldCopy};
+use plantao_node_raft::consensus::{DiskFault, Link, Suspension, TimeAhead};
+use plantao_node_raft::transport::{ReloadStatus, RouteKind};
+use plantao_node_store::storage::starts::{LostData, RollbackEvidence};
 
 const GIB: u64 = 1 << 30;
 const NOW: i64 = 1_795_282_327;
@@ -242,7 +242,7 @@ fn cluster() -> Cluster {
         ..Member::default()
     };
     let lasting = Duration::from_secs(900);
-    let link = |(from, to)| Link { from, to, reachable: true, way: Way::Direct, lasting, cut: false };
+    let link = |(from, to)| Link { from, to, reachable: true, way: RouteKind::Direct, lasting, cut: false };
     Cluster {
         us: 1,
         leader: Some(1),
@@ -294,9 +294,11 @@ fn each_fault_of_the_cluster_is_found_and_nothing_else() {
         ("CLOCK_DRIFTS", |it| it.members[1].clock = Some((5_400, Duration::from_millis(600)))),
         ("", |it| it.members[1].clock = Some((-1_500, Duration::from_millis(600)))),
         ("CLOCK_UNKNOWN", |it| it.members.iter_mut().for_each(|member| member.clock = None)),
-        ("TIME_AHEAD", |it| it.time_ahead = Some(Ahead { by: Duration::from_secs(3_600), until: Default::default() })),
+        ("TIME_AHEAD", |it| {
+            it.time_ahead = Some(TimeAhead { by: Duration::from_secs(3_600), until: Default::default() })
+        }),
         ("OLD_COPY_LACKS_VOTE", |it| {
-            it.suspension = Some(Suspension::OldCopy(OldCopy { lacks: Lacks::Vote, told_by: 2 }))
+            it.suspension = Some(Suspension::OldCopy(RollbackEvidence { lacks: LostData::Vote, told_by: 2 }))
         }),
         ("TWIN_RUNS", |it| it.suspension = Some(Suspension::Twice { address: "b:7402".to_owned() })),
         ("OUTVOTED", |it| it.suspension = Some(Suspension::Outvoted)),
@@ -323,7 +325,7 @@ fn work_has_stopped_in_a_cut_off_unit_that_takes_no_provisional_work() {
 fn a_cut_link_is_tested_towards_the_end_that_can_be_called_and_never_blamed_for_a_silent_node() {
     let behind_nat = |it: &mut Cluster| {
         cut(it, &[0, 2]);
-        it.links[5].way = Way::Reverse;
+        it.links[5].way = RouteKind::Reverse;
     };
     let link = found(behind_nat, &cluster::LINK_CUT).unwrap();
     assert!(link.help.ends_with("on jardins: nc -vz 10.0.0.1 7402") && link.subject == "jardins", "{link:?}");

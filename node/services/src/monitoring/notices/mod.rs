@@ -34,7 +34,7 @@ use crate::monitoring::todo::{Reader, Todo};
 use downtime::{Downtime, Seen};
 use plantao_client_core::identity::Identity;
 use plantao_domain::archive::active_mail;
-use plantao_domain::notices::{Incident, Notice, QueueNotice, Turn};
+use plantao_domain::notices::{Incident, Notice, QueueNotice, TopicState};
 use plantao_domain::{ClusterTime, Command, Interval, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use plantao_node_store::chunks::zone::Zone;
@@ -169,7 +169,8 @@ impl Notices {
         trouble: Option<&Trouble>,
         since: ClusterTime,
     ) -> Option<(Incident, Notice)> {
-        let turn = trouble.map_or(Turn::Calm { since }, |trouble| Turn::Trouble { title: &trouble.title, since });
+        let turn =
+            trouble.map_or(TopicState::Calm { since }, |trouble| TopicState::Trouble { title: &trouble.title, since });
         // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
         let last = last.map(|last| Incident { is_relapse: last.is_relapse && !self.has_left(topic), ..last.clone() });
         let incident = Incident::next(topic, last.as_ref(), turn, self.now(), 0)?;

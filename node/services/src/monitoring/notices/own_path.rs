@@ -150,7 +150,7 @@ impl Notices {
 
     fn could_raise_alarm(&self) -> bool {
         let can_commit =
-            self.outages.condition().is_confirmed && self.requests.consensus().disks_stop_writes().is_none();
+            self.outages.condition().is_confirmed && self.requests.consensus().low_disks_that_block_writes().is_none();
         can_commit
             && self
                 .claims

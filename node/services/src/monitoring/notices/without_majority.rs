@@ -117,7 +117,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
     // Learners do not greet each other, so a learner of a unit never knows enough.
     let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
     let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
-    let rank = |one: &&MemberStatus| (is_blocked(one.id), consensus.stores_nothing(one.id), one.member.keyed, one.id);
+    let rank = |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store(one.id), one.member.keyed, one.id);
     let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else {
         return Ok(None);
     };

@@ -10,8 +10,8 @@ use crate::processes::Processes;
 use futures_util::future::join_all;
 use plantao_message::Text;
 use plantao_node_data::requests::Error;
-use plantao_node_raft::consensus::{Affiliation, Consensus, Link, MemberStatus};
-use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus, Link, MemberStatus};
+use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::admin::v1::Warning;
 use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse, ReportFailureRequest, ReportFailureResponse};
@@ -37,8 +37,8 @@ kinds! {
 
 #[derive(Clone)]
 pub struct Collector {
-    pub us: Affiliation,
-    pub gate: Gate,
+    pub us: ClusterIdentity,
+    pub gate: PeerAuthorizer,
     pub channels: PeerChannels,
     pub findings: Findings,
     pub processes: Processes,
@@ -235,7 +235,7 @@ impl rpc::peer::FindingService for Collector {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plantao_node_raft::transport::Way;
+    use plantao_node_raft::transport::RouteKind;
 
     #[test]
     fn a_unit_gets_time_to_find_a_relay_that_has_just_started() {
@@ -243,7 +243,7 @@ mod tests {
             from: 1,
             to: 2,
             reachable,
-            way: Way::Direct,
+            way: RouteKind::Direct,
             lasting: Duration::from_secs(seconds),
             cut: false,
         };

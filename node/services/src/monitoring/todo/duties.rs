@@ -12,7 +12,7 @@ use plantao_client_core::archive::DAY_MS;
 use plantao_client_core::shell::shell_word;
 use plantao_domain::archive::{CopyKind, Verdict, restored_at};
 use plantao_domain::people::programs::programs;
-use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
+use plantao_domain::privacy::{FORMER_COMPUTER, Interruption, KeyHolder, Stage as ErasureStage};
 use plantao_domain::upgrade::{LEVEL_6, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_message::Phrase;
@@ -194,20 +194,20 @@ fn add_removed_units(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), Vi
     let since = exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN);
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
         let Some(left_at) = left_at(view, node)?.filter(|at| *at > since) else { continue };
-        let is_stolen = rows::stolen_at(view, Holder::Node(node))?.is_some();
+        let is_stolen = rows::stolen_at(view, KeyHolder::Node(node))?.is_some();
         let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
         // The unlock servers' notes of its unlocks are in no backup.
         let kind = if was_locked && restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };
         let may_be_open = crate::lock::closed_at(view, node)?.is_none();
         let removed = kind.with([&row.description.name, &is_stolen, &may_be_open, &node]);
-        let is_destroyed = !is_stolen && rows::destroyed_at(view, Holder::Node(node))?.is_some();
+        let is_destroyed = !is_stolen && rows::destroyed_at(view, KeyHolder::Node(node))?.is_some();
         if !is_destroyed && !(was_locked && is_done_since(view, &removed.id(), left_at)?) {
             found.push(removed);
         }
     }
     // A restore gives the number of a node to a new computer, and tracks the former one as a copy.
     for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.seen_at > since) {
-        let holder = Holder::Copy(copy);
+        let holder = KeyHolder::Copy(copy);
         if let Some(name) = row.content.place.strip_suffix(FORMER_COMPUTER)
             && (rows::stolen_at(view, holder)?.is_some() || rows::destroyed_at(view, holder)?.is_none())
         {
@@ -298,9 +298,9 @@ fn add_erasures(
     for place in places.filter(|place| place.state == PlaceState::Waiting) {
         found.push(match place.holder {
             // A member cleans itself, or reports a fault.
-            Holder::Node(_) if place.is_in_use => continue,
-            Holder::Node(node) => ERASED_ON_REMOVED.with([&place.label, &node]),
-            Holder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
+            KeyHolder::Node(_) if place.is_in_use => continue,
+            KeyHolder::Node(node) => ERASED_ON_REMOVED.with([&place.label, &node]),
+            KeyHolder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
                 Some(copy) if waits(copy) => continue,
                 Some(copy) => ERASED_ON_COPY.with([&place.label, &shell_word(copy.place()), &copy.short_id()]),
                 None => ERASED_ON_UNTRACKED.with([&place.label, &id, &format!("{:.8}", id.to_string())]),

@@ -77,7 +77,7 @@ pub(super) struct Board {
 
 #[derive(Default)]
 struct State {
-    nodes: Vec<Seen>,
+    nodes: Vec<ObservedNode>,
     looked_at: Option<Instant>,
     /// The order that is waiting or being carried out.
     order: Option<Order>,
@@ -85,7 +85,7 @@ struct State {
     events: VecDeque<Event>,
 }
 
-struct Seen {
+struct ObservedNode {
     id: u64,
     description: Value,
     status: Option<(Instant, GetStatusResponse)>,
@@ -93,7 +93,7 @@ struct Seen {
 
 impl Board {
     pub(super) fn new(network: &LocalNetwork, port: u16, lang: Lang, guide: Guide) -> Self {
-        let nodes = network.nodes().iter().map(|node| Seen {
+        let nodes = network.nodes().iter().map(|node| ObservedNode {
             id: node.id(),
             description: json!({ "name": node.name(), "is_unit": node.spec().keyed, "address": node.public() }),
             status: None,
@@ -177,9 +177,9 @@ impl Board {
     pub(super) fn look(&self) -> Value {
         let mut state = self.state();
         state.looked_at = Some(Instant::now());
-        let reached_by = |from: &Seen| {
+        let reached_by = |from: &ObservedNode| {
             let links = &from.fresh()?.links;
-            let reaches = |to: &Seen| {
+            let reaches = |to: &ObservedNode| {
                 links.iter().any(|it| (it.from_node_id, it.to_node_id, it.reachable) == (from.id, to.id, true))
             };
             Some(Vec::from_iter(state.nodes.iter().map(reaches)))
@@ -202,8 +202,9 @@ impl Board {
 impl State {
     /// Returns the leader that a majority names, because a leader that is cut off may still claim to lead.
     fn leader(&self) -> Option<usize> {
-        let followers = |id| self.nodes.iter().filter_map(Seen::fresh).filter(|status| status.leader_id == id).count();
-        let leads = |seen: &Seen| seen.fresh().is_some_and(|status| status.role() == NodeRole::Leader);
+        let followers =
+            |id| self.nodes.iter().filter_map(ObservedNode::fresh).filter(|status| status.leader_id == id).count();
+        let leads = |seen: &ObservedNode| seen.fresh().is_some_and(|status| status.role() == NodeRole::Leader);
         self.nodes.iter().position(|seen| leads(seen) && followers(seen.id) * 2 > self.nodes.len())
     }
 
@@ -217,7 +218,7 @@ impl State {
     }
 }
 
-impl Seen {
+impl ObservedNode {
     fn fresh(&self) -> Option<&GetStatusResponse> {
         self.status.as_ref().filter(|(at, _)| at.elapsed() < SILENT_AFTER).map(|(_, status)| status)
     }

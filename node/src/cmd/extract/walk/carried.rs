@@ -9,7 +9,7 @@ use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::intake::CARRIED_FILE;
 use plantao_client::import::{Carried, possible_labels};
 use plantao_domain::imports::{
-    Standing, Subject, all_notes, bearer, current_subject, is_erased_or_hidden, named, standing,
+    Subject, VersionAndMark, all_notes, bearer, current_subject, is_erased_or_hidden, named, version_and_mark,
 };
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, ImportMark, PatientRow, prefix};
@@ -73,8 +73,8 @@ impl Walk<'_> {
     }
 
     /// Returns the item's import status and the name of its source, or `None` if no import wrote the item.
-    pub(super) fn imported(&self, subject: Subject) -> Result<Option<(Standing, String)>> {
-        let now = standing(self.plain.view(), subject)?;
+    pub(super) fn imported(&self, subject: Subject) -> Result<Option<(VersionAndMark, String)>> {
+        let now = version_and_mark(self.plain.view(), subject)?;
         Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
     }
 
@@ -83,7 +83,7 @@ impl Walk<'_> {
     pub(super) fn origin(
         &mut self,
         subject: Subject,
-        (now, source): (Standing, String),
+        (now, source): (VersionAndMark, String),
         label: Option<String>,
         brought: &[[u8; 32]],
     ) -> Result<()> {

@@ -9,7 +9,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::Id;
 use plantao_client::import::{Carried, content_digest};
 use plantao_domain::ImageId;
-use plantao_domain::images::{Shelf, chunk_count};
+use plantao_domain::images::{FileCategory, chunk_count};
 use plantao_domain::imports::Subject;
 use plantao_domain::rows::{self, ImageRow, prefix};
 use plantao_node_data::archive::chunks_of_image;
@@ -45,7 +45,7 @@ impl Walk<'_> {
         let newer = self.plain.replacement_of(file, row)?;
         if row.withdrawal.is_none()
             && newer.is_none()
-            && row.shelf() != Shelf::Images
+            && row.shelf() != FileCategory::Images
             && self.is_by_content(id, &by_content)?
         {
             self.carry(&Carried::FileByContent { id: file.to_string() })?;
@@ -78,12 +78,12 @@ impl Walk<'_> {
                 let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
                 self.out.file_row(WITHDRAWN_TABLE, &cells)?;
             }
-            (None, Shelf::Images) => {
+            (None, FileCategory::Images) => {
                 let cells =
                     [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
                 self.out.file_row(IMAGES_TABLE, &cells)?;
             }
-            (None, Shelf::Documents | Shelf::UnitDocuments) => {
+            (None, FileCategory::Documents | FileCategory::UnitDocuments) => {
                 let cells =
                     [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
                 self.out.file_row(DOCUMENTS_TABLE, &cells)?;

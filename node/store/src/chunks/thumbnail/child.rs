@@ -37,7 +37,7 @@ pub struct Thumbnailer {
 }
 
 /// The right to make one thumbnail.
-pub struct Turn(OwnedSemaphorePermit);
+pub struct ThumbnailPermit(OwnedSemaphorePermit);
 
 /// A running child process. Dropping this kills it.
 pub struct ThumbnailProcess {
@@ -70,13 +70,13 @@ impl Thumbnailer {
     }
 
     /// Waits until no other thumbnail is being made. Cancel safe.
-    pub async fn turn(&self) -> Result<Turn, ThumbnailError> {
+    pub async fn turn(&self) -> Result<ThumbnailPermit, ThumbnailError> {
         let turn = self.turn.clone().ok_or(ThumbnailError::Stopped)?;
-        turn.acquire_owned().await.map(Turn).map_err(stopped)
+        turn.acquire_owned().await.map(ThumbnailPermit).map_err(stopped)
     }
 }
 
-impl Turn {
+impl ThumbnailPermit {
     /// Starts the child process.
     pub fn start(self) -> Result<ThumbnailProcess, ThumbnailError> {
         // Run this same executable, even if a package upgrade has replaced its file.

@@ -87,7 +87,8 @@ impl Keyring {
                 generations.0.insert(*epoch, self.unwrap(*owner, key)?);
             }
         }
-        let (generations, mut levels) = (Arc::new(generations), write(&self.levels));
+        let generations = Arc::new(generations);
+        let mut levels = write(&self.levels);
         if levels.rotated == wrapped {
             levels.generations = Some(Arc::clone(&generations));
         }
@@ -101,7 +102,8 @@ impl Keyring {
 
     /// As [`Self::archive_keys`], but the keys also decrypt the files of past epochs.
     pub fn all_archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
-        let (mut keys, wrapped) = (self.archive_keys()?, read(&self.levels).rotated.clone());
+        let mut keys = self.archive_keys()?;
+        let wrapped = read(&self.levels).rotated.clone();
         for (owner, key) in wrapped.iter().filter(|(owner, _)| matches!(owner, KeyOwner::Archive(_))) {
             keys.add_former(&self.unwrap(*owner, key)?);
         }
@@ -110,8 +112,10 @@ impl Keyring {
 
     /// Generates the next epoch under the root key `next`, which [`Self::add_root`] must have added.
     pub fn switch_to(&self, next: KeyId) -> Result<Switch, KeyError> {
-        let (root, entropy) = (RootKey::from_bytes(&*self.root_bytes(next)?), &*self.entropy);
-        let (former, archive) = (self.epoch(self.generation())?, self.archive_keys()?);
+        let root = RootKey::from_bytes(&*self.root_bytes(next)?);
+        let entropy = &*self.entropy;
+        let former = self.epoch(self.generation())?;
+        let archive = self.archive_keys()?;
         let epoch = EpochKey::generate(former.number().saturating_add(1), entropy);
         let wrap = |owner, key: &DataKey| epoch.wrap(self.cluster, owner, key, entropy);
         let public = |keys: &ArchiveKeys| Tag(keys.signer().public().0);

@@ -151,20 +151,20 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
 /// For `plantao_node::fuzzing`: accepts parts as a receiver would, up to the first refusal. Returns the accepted parts, decoded
 /// and encoded again, and whether the end part was among them.
 pub fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
-    let mut intake = PartVerifier::default();
+    let mut verifier = PartVerifier::default();
     let mut made = Vec::new();
     for part in parts {
-        let before = intake.clone();
-        if intake.take(id, part).is_none() {
+        let before = verifier.clone();
+        if verifier.take(id, part).is_none() {
             break;
         }
-        made.push(match (part.first(), &intake.meta) {
+        made.push(match (part.first(), &verifier.meta) {
             (Some(&HEADER), Some(meta)) => header_part(id, meta),
             (Some(&ROWS), _) => rows_part(&part.get(1..).and_then(decode_rows).unwrap_or_default()),
             _ => before.end_part(),
         });
     }
-    (made, intake.ended)
+    (made, verifier.ended)
 }
 
 /// For `plantao_node::fuzzing`: the parts of a snapshot of these rows, and its id.
@@ -175,11 +175,11 @@ pub fn parts_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
     }
     let meta = StateMeta { applied: Some(applied), rows: rows.len() as u64, content, ..StateMeta::default() };
     let id = snapshot_id(&meta);
-    let mut intake = PartVerifier::default();
+    let mut verifier = PartVerifier::default();
     let mut parts = vec![header_part(&id, &meta)];
     parts.extend((!rows.is_empty()).then(|| rows_part(rows)));
-    if parts.iter().all(|part| intake.take(&id, part).is_some()) {
-        parts.push(intake.end_part());
+    if parts.iter().all(|part| verifier.take(&id, part).is_some()) {
+        parts.push(verifier.end_part());
     }
     (id, parts)
 }

@@ -7,7 +7,7 @@
 //! ```
 //! The checksum can only confirm rows. If it is missing or differs, the start decrypts every row and checks the content digest.
 
-use super::engine::{RawBatch, RawView, guarded};
+use super::engine::{RawBatch, RawView, catch_panic};
 use super::history::is_history;
 use super::meta::Reader;
 use super::{Error, StateMeta, rows};
@@ -77,7 +77,7 @@ impl Checksum {
             return Ok(());
         }
         for key in rows::stored_keys(key, length) {
-            if let Some(stored) = guarded("read", || raw.get(&key))? {
+            if let Some(stored) = catch_panic("read", || raw.get(&key))? {
                 self.remove(&key, &stored);
             }
         }
@@ -99,7 +99,7 @@ impl Checksum {
 
     /// The checksum that was written with `meta`, if the engine has it.
     pub(crate) fn read(raw: &dyn RawView, seal: &dyn RowSeal, meta: &StateMeta) -> Result<Option<Self>, Error> {
-        let value = guarded("read", || raw.get(CHECKSUM))?.and_then(|sealed| seal.open(CHECKSUM, &sealed).ok());
+        let value = catch_panic("read", || raw.get(CHECKSUM))?.and_then(|sealed| seal.open(CHECKSUM, &sealed).ok());
         Ok(value.and_then(|value| {
             let mut sums = Reader(value.strip_prefix(&meta.content)?);
             let [sum, history] = [sums.take()?, sums.take()?].map(u128::from_be_bytes);

@@ -47,7 +47,7 @@ pub trait RawView: Send + Sync {
 /// One open engine directory.
 pub trait Engine: RawView {
     /// The size at which the write buffer is flushed to this engine.
-    fn waiting_bytes(&self) -> usize {
+    fn write_buffer_bytes_max(&self) -> usize {
         WRITE_BUFFER_BYTES
     }
 
@@ -81,7 +81,10 @@ pub trait Engine: RawView {
 }
 
 /// Calls an engine, and converts a panic into an error.
-pub(crate) fn guarded<T>(operation: &'static str, call: impl FnOnce() -> Result<T, EngineError>) -> Result<T, Error> {
+pub(crate) fn catch_panic<T>(
+    operation: &'static str,
+    call: impl FnOnce() -> Result<T, EngineError>,
+) -> Result<T, Error> {
     match catch_unwind(AssertUnwindSafe(call)) {
         Ok(Ok(value)) => Ok(value),
         Ok(Err(EngineError::Fault(source))) => Err(Error::Engine { operation, source }),

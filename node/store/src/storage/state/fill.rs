@@ -4,7 +4,7 @@
 //! which spares its journal and its memtables. A rewrite in the background uses one thread, so that requests keep the others.
 
 use super::checksum::Checksum;
-use super::engine::{Engine, EngineError, RawBatch, RawView, guarded};
+use super::engine::{Engine, EngineError, RawBatch, RawView, catch_panic};
 use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, digest, meta, rows};
 use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
 use crate::storage::keyspaces::{self, is_domain_key};
@@ -38,7 +38,7 @@ pub fn engines() -> OpenEngine {
 }
 
 /// An open engine and its directory. Once the cell is retired, its last user removes the directory.
-pub(crate) struct Cell {
+pub(crate) struct EngineInstance {
     engine: Option<Box<dyn Engine>>,
     dir: PathBuf,
     /// The checksum of the engine's rows. In a directory that existed at the start, it is valid only after verification.
@@ -46,11 +46,11 @@ pub(crate) struct Cell {
     retired: AtomicBool,
 }
 
-impl Cell {
+impl EngineInstance {
     pub(crate) fn open(open: &OpenEngine, kind: EngineKind, dir: PathBuf, seal: &dyn RowSeal) -> Result<Self, Error> {
         let started = Instant::now();
         let engine = loop {
-            match guarded("open", || open(kind, &dir)) {
+            match catch_panic("open", || open(kind, &dir)) {
                 Err(Error::Busy) if started.elapsed() < BUSY_WAIT_MAX => thread::sleep(BUSY_STEP),
                 result => break result?,
             }
@@ -81,7 +81,7 @@ impl Cell {
     }
 }
 
-impl Drop for Cell {
+impl Drop for EngineInstance {
     fn drop(&mut self) {
         let engine = self.engine.take();
         // Closing flushes, and a damaged engine can panic there too.
@@ -131,7 +131,7 @@ pub(crate) fn put_meta(
 /// Reads the meta rows back.
 pub(crate) fn read_meta(raw: &dyn RawView, seal: &dyn RowSeal) -> Result<StateMeta, Error> {
     let row = |key: &[u8]| {
-        let sealed = guarded("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: 0 })?;
+        let sealed = catch_panic("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: 0 })?;
         seal.open(key, &sealed).map_err(|_| Error::Damaged { prefix: 0 })
     };
     meta::decode(&row(keyspaces::META)?, &row(keyspaces::MEMBERSHIP)?).ok_or(Error::Damaged { prefix: 0 })
@@ -158,16 +158,16 @@ pub(crate) fn fill(
     state: &StateMeta,
     source: &mut dyn RowSource,
     threads: Threads,
-) -> Result<Cell, Error> {
+) -> Result<EngineInstance, Error> {
     if dir.exists() {
         fs::remove_dir_all(&dir).map_err(|source| FsError::Io { operation: "remove", path: dir.clone(), source })?;
     }
     create_dir_durably(&dir)?;
-    let cell = Cell::open(open, kind, dir, seal)?;
-    match fill_open(&cell, seal, state, source, threads) {
-        Ok(()) => Ok(cell),
+    let instance = EngineInstance::open(open, kind, dir, seal)?;
+    match fill_open(&instance, seal, state, source, threads) {
+        Ok(()) => Ok(instance),
         Err(error) => {
-            cell.retire();
+            instance.retire();
             Err(error)
         }
     }
@@ -175,13 +175,16 @@ pub(crate) fn fill(
 
 /// Runs a pipeline of three steps: read and count the rows, encrypt them, and load them into the engine.
 fn fill_open(
-    cell: &Cell,
+    instance: &EngineInstance,
     seal: &dyn RowSeal,
     state: &StateMeta,
     source: &mut dyn RowSource,
     threads: Threads,
 ) -> Result<(), Error> {
-    let (engine, mut checksum, mut tally, mut read) = (cell.engine(), Checksum::new(seal), Tally::default(), Ok(()));
+    let engine = instance.engine();
+    let mut checksum = Checksum::new(seal);
+    let mut tally = Tally::default();
+    let mut read = Ok(());
     let parts = std::iter::from_fn(|| {
         let rows = source.next_rows().and_then(|rows| tally.add(&rows).map(|()| rows));
         rows.map_err(|error| read = Err(error)).ok().filter(|rows| !rows.is_empty())
@@ -192,18 +195,18 @@ fn fill_open(
         checksum.add_batch(&batch);
         batch
     };
-    let load = |batches: &mut dyn Iterator<Item = RawBatch>| guarded("write", || engine.load(batches));
-    threads.overlap(parts, |parts| threads.overlap(parts.map(sealed), load))?;
+    let load = |batches: &mut dyn Iterator<Item = RawBatch>| catch_panic("write", || engine.load(batches));
+    threads.pipeline(parts, |parts| threads.pipeline(parts.map(sealed), load))?;
     read?;
     if tally.rows != state.rows || tally.content != state.content {
         return Err(Error::SnapshotMismatch);
     }
     let mut batch = RawBatch::new();
     put_meta(&mut batch, seal, (state, &checksum), true);
-    *cell.checksum() = checksum;
-    guarded("write", || engine.write(batch))?;
-    guarded("sync", || engine.sync())?;
-    Ok(sync_dir(&cell.dir)?)
+    *instance.checksum() = checksum;
+    catch_panic("write", || engine.write(batch))?;
+    catch_panic("sync", || engine.sync())?;
+    Ok(sync_dir(&instance.dir)?)
 }
 
 /// The count, digest and last key of the rows that a source has supplied so far.

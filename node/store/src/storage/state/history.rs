@@ -9,11 +9,11 @@
 //! A caller that needs the check runs its steps itself, so it depends on no background task and on no lock outside this module.
 
 use super::checksum::Checksum;
-use super::engine::{RawBatch, guarded};
-use super::fill::Cell;
+use super::engine::{RawBatch, catch_panic};
+use super::fill::EngineInstance;
 use super::{Error, rows};
 use crate::storage::row_seal::RowSeal;
-use plantao_domain::rows::{AuditPlace, PAGE_ROWS_MAX, audit_key, audit_newest, prefix, successor, trail_head};
+use plantao_domain::rows::{AuditPosition, PAGE_ROWS_MAX, audit_key, audit_newest, prefix, successor, trail_head};
 use plantao_domain::view::{Order, Row};
 use plantao_domain::{View, ViewFault};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,7 +33,7 @@ pub(super) fn is_history(key: &[u8]) -> bool {
 
 /// The rows that the check has not reached.
 struct Unchecked {
-    cell: Arc<Cell>,
+    instance: Arc<EngineInstance>,
     from: Vec<u8>,
     /// The checksum that the history from the key `from` on must have if the engine has lost nothing.
     checksum: Checksum,
@@ -51,11 +51,12 @@ pub(crate) struct HistoryCheck {
 }
 
 impl HistoryCheck {
-    /// Call this before anything reads or writes the rows. All other rows of `cell` must be verified.
-    pub(crate) fn begin(&self, cell: &Arc<Cell>, seal: &dyn RowSeal) -> Result<(), Error> {
-        let recent = recent_trail(&EngineView { cell, seal }).map_err(|_| Error::Damaged { prefix: TRAIL })?;
+    /// Call this before anything reads or writes the rows. All other rows of `instance` must be verified.
+    pub(crate) fn begin(&self, instance: &Arc<EngineInstance>, seal: &dyn RowSeal) -> Result<(), Error> {
+        let recent = recent_trail(&EngineView { instance, seal }).map_err(|_| Error::Damaged { prefix: TRAIL })?;
         self.recent_from.get_or_init(|| audit_key(recent));
-        *self.lock() = Some(Unchecked { cell: Arc::clone(cell), from: vec![KINDS[0]], checksum: *cell.checksum() });
+        *self.lock() =
+            Some(Unchecked { instance: Arc::clone(instance), from: vec![KINDS[0]], checksum: *instance.checksum() });
         self.is_pending.store(true, Ordering::Release);
         Ok(())
     }
@@ -79,10 +80,13 @@ impl HistoryCheck {
 
     fn step(&self) -> Result<(), Error> {
         let mut unchecked = self.lock();
-        let Some(Unchecked { cell, from, checksum }) = &mut *unchecked else { return Ok(()) };
-        let (kind, start, mut bytes, mut is_ordered) = (from[0], from.clone(), 0, true);
-        guarded("read", || {
-            cell.engine().range(&start, &[kind + 1], Order::Ascending, &mut |key, stored| {
+        let Some(Unchecked { instance, from, checksum }) = &mut *unchecked else { return Ok(()) };
+        let kind = from[0];
+        let start = from.clone();
+        let mut bytes = 0;
+        let mut is_ordered = true;
+        catch_panic("read", || {
+            instance.engine().range(&start, &[kind + 1], Order::Ascending, &mut |key, stored| {
                 is_ordered = key >= from.as_slice() && key[0] == kind;
                 if is_ordered {
                     checksum.remove(key, stored);
@@ -105,14 +109,14 @@ impl HistoryCheck {
     }
 
     /// Writes a batch to the engine between two steps of the check. While the check is pending, the batch must delete no history.
-    pub(super) fn write(&self, cell: &Cell, batch: RawBatch) -> Result<(), Error> {
+    pub(super) fn write(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
         let mut unchecked = self.lock();
         if let Some(Unchecked { from, checksum, .. }) = &mut *unchecked {
             for (key, stored) in batch.iter().filter(|(key, _)| is_history(key) && key >= from) {
                 stored.iter().for_each(|stored| checksum.add(key, stored));
             }
         }
-        guarded("write", || cell.engine().write(batch))
+        catch_panic("write", || instance.engine().write(batch))
     }
 
     /// Whether the engine may have lost a row with `from <= key < to` unnoticed.
@@ -126,9 +130,10 @@ impl HistoryCheck {
 }
 
 /// Returns the position from which the audit trail's sequence numbers are found to run up to its head without a gap.
-fn recent_trail(view: &dyn View) -> Result<AuditPlace, ViewFault> {
+fn recent_trail(view: &dyn View) -> Result<AuditPosition, ViewFault> {
     let head = trail_head(view)?;
-    let (mut oldest, mut wanted) = (AuditPlace { index: head.index + 1, ordinal: 0 }, head.sequence);
+    let mut oldest = AuditPosition { index: head.index + 1, ordinal: 0 };
+    let mut wanted = head.sequence;
     for _ in 0..RECENT_PAGES {
         for (place, entry) in audit_newest(view, Some(oldest), PAGE_ROWS_MAX)? {
             if entry.sequence != wanted {
@@ -141,16 +146,16 @@ fn recent_trail(view: &dyn View) -> Result<AuditPlace, ViewFault> {
 }
 
 struct EngineView<'a> {
-    cell: &'a Cell,
+    instance: &'a EngineInstance,
     seal: &'a dyn RowSeal,
 }
 
 impl View for EngineView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        rows::get(self.cell.engine(), self.seal, key).map_err(rows::view_fault)
+        rows::get(self.instance.engine(), self.seal, key).map_err(rows::view_fault)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        rows::range(self.cell.engine(), self.seal, (from, to), order, limit, usize::MAX).map_err(rows::view_fault)
+        rows::range(self.instance.engine(), self.seal, (from, to), order, limit, usize::MAX).map_err(rows::view_fault)
     }
 }

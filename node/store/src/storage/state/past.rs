@@ -24,18 +24,18 @@ const STEP_BYTES: usize = 128 * 1024;
 
 /// Identifies a new row by half the digest of its key. Collisions are infeasible. If one hid a row, the view's digest
 /// would not match and the view would be made again.
-type Mark = [u8; 16];
+type KeyDigest = [u8; 16];
 
 /// The position of a frozen view, and the old values of the changed rows that it has yet to read.
 pub(super) struct UndoBuffer {
     /// The last key in each of the `RANGES` when the view was frozen.
     ends: Vec<Option<Vec<u8>>>,
     /// The view has read all keys up to and including this key, which need not exist.
-    passed: Vec<u8>,
-    /// The old values of changed rows after `passed`.
+    read_up_to: Vec<u8>,
+    /// The old values of changed rows after `read_up_to`.
     kept: BTreeMap<Box<[u8]>, Box<[u8]>>,
     /// The marks of rows created since the freeze. A mark stays if its row is deleted before the view reaches it.
-    new: HashSet<Mark>,
+    new: HashSet<KeyDigest>,
     kept_bytes: usize,
     kept_bytes_max: usize,
     overflowed: bool,
@@ -45,13 +45,13 @@ fn bytes(key: &[u8], value: &[u8]) -> usize {
     key.len() + value.len()
 }
 
-fn mark(key: &[u8]) -> Mark {
+fn mark(key: &[u8]) -> KeyDigest {
     let digest = blake3::hash(key);
     *digest.as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
 
 /// Returns the smallest key greater than `key`.
-fn behind(key: &[u8]) -> Vec<u8> {
+fn next_key(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }
 
@@ -71,7 +71,7 @@ impl UndoBuffer {
         let ends = bounds().map(last).collect::<Result<_, Error>>()?;
         Ok(Self {
             ends,
-            passed: Vec::new(),
+            read_up_to: Vec::new(),
             kept: BTreeMap::new(),
             new: HashSet::new(),
             kept_bytes: 0,
@@ -84,13 +84,13 @@ impl UndoBuffer {
     pub(super) fn save_old_value(&mut self, key: &[u8], old: Option<&[u8]>) {
         let range = RANGES.partition_point(|from| [*from].as_slice() <= key).saturating_sub(1);
         let is_seen = self.ends.get(range).and_then(Option::as_ref).is_some_and(|end| key <= end.as_slice());
-        if self.overflowed || !is_seen || key <= self.passed.as_slice() || self.kept.contains_key(key) {
+        if self.overflowed || !is_seen || key <= self.read_up_to.as_slice() || self.kept.contains_key(key) {
             return;
         }
         let mark = mark(key);
         let Some(old) = old else {
             if self.new.insert(mark) {
-                self.kept_bytes += size_of::<Mark>();
+                self.kept_bytes += size_of::<KeyDigest>();
             }
             return self.bound();
         };
@@ -111,19 +111,19 @@ impl UndoBuffer {
     }
 
     /// Whether the buffer has passed a quarter of its limit. It uses memory, and the view fails at the full limit.
-    pub(super) fn is_pressed(&self) -> bool {
+    pub(super) fn is_nearly_full(&self) -> bool {
         self.kept_bytes > self.kept_bytes_max / 4
     }
 
     /// Returns the next rows as they were at the freeze, or an empty list at the end. No apply may write meanwhile.
     pub(super) fn step(&mut self, raw: &dyn RawView, seal: &dyn RowSeal) -> Result<Vec<Row>, Error> {
         for (range, (from, _)) in bounds().enumerate() {
-            while let Some(end) = self.ends[range].clone().filter(|end| *end > self.passed) {
+            while let Some(end) = self.ends[range].clone().filter(|end| *end > self.read_up_to) {
                 if self.overflowed {
                     return Err(Error::FreezeOverflow);
                 }
-                let from = from.clone().max(behind(&self.passed));
-                let read = rows::range(raw, seal, (&from, &behind(&end)), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
+                let from = from.clone().max(next_key(&self.read_up_to));
+                let read = rows::range(raw, seal, (&from, &next_key(&end)), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
                 let read_bytes: usize = read.iter().map(|(key, value)| bytes(key, value)).sum();
                 let is_cut = read.len() == STEP_ROWS || read_bytes >= STEP_BYTES;
                 let last = read.last().map(|(key, _)| key.clone()).filter(|_| is_cut).unwrap_or(end);
@@ -141,11 +141,11 @@ impl UndoBuffer {
         if !self.new.is_empty() {
             let marks = self.new.len();
             read.retain(|(key, _)| !self.new.remove(&mark(key)));
-            self.kept_bytes -= (marks - self.new.len()) * size_of::<Mark>();
+            self.kept_bytes -= (marks - self.new.len()) * size_of::<KeyDigest>();
         }
-        let yet_to_come = self.kept.split_off(behind(&last).as_slice());
+        let yet_to_come = self.kept.split_off(next_key(&last).as_slice());
         let kept = std::mem::replace(&mut self.kept, yet_to_come);
-        self.passed = last;
+        self.read_up_to = last;
         if kept.is_empty() {
             return read;
         }

@@ -107,7 +107,7 @@ fn a_frozen_view_is_unaffected_by_concurrent_changes() {
         }
         assert_eq!(seen.iter().map(|(key, _)| key).collect::<BTreeSet<_>>().len(), seen.len());
         assert!(seen == before, "seed {seed}");
-        assert_eq!((past.kept.len(), past.kept_bytes), (0, past.new.len() * size_of::<Mark>()));
+        assert_eq!((past.kept.len(), past.kept_bytes), (0, past.new.len() * size_of::<KeyDigest>()));
     }
 }
 
@@ -130,7 +130,7 @@ fn undo_buffer_keeps_only_rows_that_the_view_has_yet_to_read() {
     table.change(&key(0x52, 400), None, Some(&mut past));
     assert_eq!(past.kept_bytes, 505);
     let mut seen = STEP_ROWS;
-    while past.passed < key(0x52, 499) {
+    while past.read_up_to < key(0x52, 499) {
         seen += table.step(&mut past).unwrap().len();
     }
     assert_eq!((seen, past.kept_bytes), (500, 0));
@@ -150,9 +150,9 @@ fn a_new_row_between_others_costs_only_a_key_digest() {
         table.change(&key(0x52, 2 * n + 1), Some(&[3; 500]), Some(&mut past));
     }
     assert_eq!(past.kept_bytes, 400 * 16);
-    assert!(!past.is_pressed());
+    assert!(!past.is_nearly_full());
     (0..100).for_each(|n| table.change(&key(0x52, 2 * n), None, Some(&mut past)));
-    assert!(past.is_pressed(), "{} of {} bytes are kept", past.kept_bytes, past.kept_bytes_max);
+    assert!(past.is_nearly_full(), "{} of {} bytes are kept", past.kept_bytes, past.kept_bytes_max);
     let mut seen = Vec::new();
     while let Some(rows) = Some(table.step(&mut past).unwrap()).filter(|rows| !rows.is_empty()) {
         seen.extend(rows);

@@ -8,7 +8,7 @@
 //! ```
 //! The digest in the head row prevents a part from an older version of the row from being accepted.
 
-use super::engine::{RawBatch, RawView, guarded};
+use super::engine::{RawBatch, RawView, catch_panic};
 use super::meta::Reader;
 use super::{Error, ROW_BYTES_MAX};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, part_key};
@@ -100,7 +100,7 @@ pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[
     let mut value = Vec::with_capacity(length);
     for number in 0..parts_of(length) {
         let part = part_key(key, number);
-        let sealed = guarded("read", || raw.get(&part))?.ok_or_else(|| damaged(key))?;
+        let sealed = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged(key))?;
         value.extend_from_slice(&seal.open(&part, &sealed).map_err(|_| damaged(key))?);
     }
     if value.len() != length || *blake3::hash(&value).as_bytes() != digest { Err(damaged(key)) } else { Ok(value) }
@@ -108,7 +108,7 @@ pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[
 
 /// Reads and decrypts one domain row.
 pub(crate) fn get(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-    match guarded("read", || raw.get(key))? {
+    match catch_panic("read", || raw.get(key))? {
         None => Ok(None),
         Some(stored) => open(raw, seal, key, &stored).map(Some),
     }
@@ -130,7 +130,7 @@ pub(crate) fn range(
     }
     let mut bytes = 0_usize;
     let mut fault = None;
-    guarded("read", || {
+    catch_panic("read", || {
         raw.range(from, to, order, &mut |key, stored| match open(raw, seal, key, stored) {
             Ok(value) => {
                 bytes = bytes.saturating_add(key.len() + value.len());

@@ -17,16 +17,16 @@ mod views;
 
 use self::views::CheckedView;
 use super::cache::RowCache;
-use super::engine::guarded;
-use super::fill::{self, Cell, OpenEngine};
+use super::engine::catch_panic;
+use super::fill::{self, EngineInstance, OpenEngine};
 use super::history::{HistoryCheck, is_history};
 use super::past::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
 use super::rows;
 use super::waiting::WriteBuffer;
 use super::windows::WindowCache;
 use super::{
-    Batch, EngineKind, EntryId, Error, Frozen, MEMBERSHIP_BYTES_MAX, RowSource, StateMeta, StateStore, Trust,
-    Untrusted, digest,
+    Batch, EngineKind, EntryId, Error, Frozen, MEMBERSHIP_BYTES_MAX, NotVerified, RowSource, StateMeta, StateStore,
+    Verification, digest,
 };
 use crate::storage::checkpoint::{Checkpoint, Record};
 use crate::storage::fs::write_durably;
@@ -54,7 +54,7 @@ const READ_LOCK_TIMEOUT: Duration = Duration::from_millis(20);
 pub(crate) struct Poison {
     set: AtomicBool,
     distrust: PathBuf,
-    trust: Trust,
+    trust: Verification,
     history: HistoryCheck,
 }
 
@@ -63,15 +63,15 @@ impl Poison {
         if self.set.load(Ordering::Acquire) {
             return Err(Error::Poisoned);
         }
-        if self.trust.is_given() { Ok(()) } else { Err(Untrusted.into()) }
+        if self.trust.is_verified() { Ok(()) } else { Err(NotVerified.into()) }
     }
 
     fn check_history(&self) -> Result<(), Error> {
-        if self.history.is_pending() { self.note(may_block(|| self.history.finish())) } else { Ok(()) }
+        if self.history.is_pending() { self.poison_if_fatal(may_block(|| self.history.finish())) } else { Ok(()) }
     }
 
     /// Returns `result` unchanged, and poisons the store if it is a fatal error.
-    fn note<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
+    fn poison_if_fatal<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result
             && error.is_fatal()
             && !self.set.swap(true, Ordering::AcqRel)
@@ -84,20 +84,20 @@ impl Poison {
     }
 }
 
-struct Live {
-    cell: Arc<Cell>,
+struct LiveState {
+    instance: Arc<EngineInstance>,
     meta: Arc<StateMeta>,
-    /// Applied rows that `meta` includes and the engine in `cell` does not have yet.
-    waiting: WriteBuffer,
+    /// Applied rows that `meta` includes and the engine in `instance` does not have yet.
+    write_buffer: WriteBuffer,
     /// Frozen views of this cell.
     views: Vec<Weak<Mutex<UndoBuffer>>>,
     /// During a rewrite, the changed keys that still have to be copied to the new directory.
     changed: Option<BTreeSet<Vec<u8>>>,
 }
 
-impl Live {
-    fn new(cell: Arc<Cell>, meta: StateMeta) -> Self {
-        Self { cell, meta: Arc::new(meta), waiting: WriteBuffer::default(), views: Vec::new(), changed: None }
+impl LiveState {
+    fn new(instance: Arc<EngineInstance>, meta: StateMeta) -> Self {
+        Self { instance, meta: Arc::new(meta), write_buffer: WriteBuffer::default(), views: Vec::new(), changed: None }
     }
 }
 
@@ -127,7 +127,7 @@ pub(crate) struct SealedState {
     checkpoints: Mutex<()>,
     applies: Mutex<()>,
     checkpoint: Mutex<Checkpoint>,
-    live: Arc<RwLock<Live>>,
+    live: Arc<RwLock<LiveState>>,
     /// Set after a reader has timed out on `live`, so that later readers enter `may_block` at once.
     is_write_slow: AtomicBool,
     /// The `meta` of `live`, changed under its exclusive lock.
@@ -147,7 +147,7 @@ impl SealedState {
         seal: Arc<dyn RowSeal>,
         open: OpenEngine,
         checkpoint: Checkpoint,
-        (cell, meta, trust): (Arc<Cell>, StateMeta, Trust),
+        (instance, meta, trust): (Arc<EngineInstance>, StateMeta, Verification),
     ) -> Self {
         Self {
             dir: dir.to_owned(),
@@ -165,7 +165,7 @@ impl SealedState {
             applies: Mutex::default(),
             checkpoint: Mutex::new(checkpoint),
             published: Mutex::new(Arc::new(meta.clone())),
-            live: Arc::new(RwLock::new(Live::new(cell, meta))),
+            live: Arc::new(RwLock::new(LiveState::new(instance, meta))),
             is_write_slow: AtomicBool::new(false),
             cache: RowCache::new(),
             windows: WindowCache::new(),
@@ -176,9 +176,9 @@ impl SealedState {
         &self.poison.history
     }
 
-    fn read_live(&self) -> RwLockReadGuard<'_, Live> {
-        let patience = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { READ_LOCK_TIMEOUT };
-        self.live.try_read_for(patience).unwrap_or_else(|| {
+    fn read_live(&self) -> RwLockReadGuard<'_, LiveState> {
+        let timeout = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { READ_LOCK_TIMEOUT };
+        self.live.try_read_for(timeout).unwrap_or_else(|| {
             self.is_write_slow.store(true, Ordering::Relaxed);
             let live = may_block(|| self.live.read());
             self.is_write_slow.store(false, Ordering::Relaxed);
@@ -190,14 +190,14 @@ impl SealedState {
         *self.published.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
     }
 
-    fn live(&self) -> (Arc<Cell>, Arc<StateMeta>) {
+    fn live(&self) -> (Arc<EngineInstance>, Arc<StateMeta>) {
         let live = self.read_live();
-        (Arc::clone(&live.cell), Arc::clone(&live.meta))
+        (Arc::clone(&live.instance), Arc::clone(&live.meta))
     }
 
     /// Computes the changes and the new meta of a batch. Only applies change rows, and they run one at a time, so the old values
     /// read here are still current when the changes are stored.
-    fn prepare(&self, live: &Live, batch: Batch) -> Result<Prepared, Error> {
+    fn prepare(&self, live: &LiveState, batch: Batch) -> Result<Prepared, Error> {
         let meta = &live.meta;
         let applied = meta.applied.map(|entry| entry.index);
         if let Some(applied) = applied.filter(|applied| *applied >= batch.applied.index) {
@@ -219,7 +219,8 @@ impl SealedState {
         };
         let mut changes = Vec::with_capacity(batch.changes.len());
         for (key, value) in batch.changes {
-            let old = if value.is_some() && is_never_overwritten(&key) { None } else { self.before(live, &key)? };
+            let old =
+                if value.is_some() && is_never_overwritten(&key) { None } else { self.current_value(live, &key)? };
             if old == value {
                 continue;
             }
@@ -239,20 +240,20 @@ impl SealedState {
     }
 
     /// Returns the current value of a row, from memory if possible.
-    fn before(&self, live: &Live, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        if let Some(known) = self.known(live, key) {
+    fn current_value(&self, live: &LiveState, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+        if let Some(known) = self.value_in_memory(live, key) {
             return Ok(known);
         }
         // An agenda row cannot exist without its booking. This saves the lookups in four agendas for each new booking.
-        if owner_key(key).is_some_and(|owner| self.known(live, &owner) == Some(None)) {
+        if owner_key(key).is_some_and(|owner| self.value_in_memory(live, &owner) == Some(None)) {
             return Ok(None);
         }
-        rows::get(live.cell.engine(), &*self.seal, key)
+        rows::get(live.instance.engine(), &*self.seal, key)
     }
 
     /// Looks up a row in memory. Returns `Some(None)` if the row is absent, and `None` if only the engine knows.
-    fn known(&self, live: &Live, key: &[u8]) -> Option<Option<Vec<u8>>> {
-        match live.waiting.get(key) {
+    fn value_in_memory(&self, live: &LiveState, key: &[u8]) -> Option<Option<Vec<u8>>> {
+        match live.write_buffer.get(key) {
             Some(known) => Some(known.map(<[u8]>::to_vec)),
             None => self.cache.get(key),
         }
@@ -262,34 +263,34 @@ impl SealedState {
     fn flush_write_buffer(&self) -> Result<(), Error> {
         let writes = {
             let live = self.live.read();
-            if !live.waiting.is_due() {
+            if !live.write_buffer.is_due() {
                 return Ok(());
             }
-            self.poison.note(live.waiting.sealed(
-                live.cell.engine(),
+            self.poison.poison_if_fatal(live.write_buffer.sealed(
+                live.instance.engine(),
                 &*self.seal,
-                (&live.meta, &mut live.cell.checksum()),
+                (&live.meta, &mut live.instance.checksum()),
             ))?
         };
         let mut live = self.live.write();
-        let Live { cell, waiting, .. } = &mut *live;
-        self.poison.note(waiting.find_ends(cell.engine()))?;
+        let LiveState { instance, write_buffer, .. } = &mut *live;
+        self.poison.poison_if_fatal(write_buffer.find_ends(instance.engine()))?;
         // The cache is updated first. That is safe, because a failed write poisons the store, so no unwritten row is read.
         if !planted(Bug::RowCacheStale) {
-            self.cache.write(waiting.rows());
+            self.cache.write(write_buffer.rows());
         }
-        self.poison.note(self.history().write(cell, writes))?;
-        waiting.give();
-        let cell = Arc::clone(cell);
+        self.poison.poison_if_fatal(self.history().write(instance, writes))?;
+        write_buffer.mark_flushed();
+        let instance = Arc::clone(instance);
         drop(live);
         // The lock is already released, so readers do not wait for the engine's back pressure.
-        cell.engine().wait_for_room();
+        instance.engine().wait_for_room();
         Ok(())
     }
 
     fn replace(&self, meta: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
-        let _next = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
-        let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _generations = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
+        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let (_, current) = self.live();
         let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
         if index(&current) > index(meta) {
@@ -300,8 +301,8 @@ impl SealedState {
         }
         let (generation, dir) = self.next_generation();
         // A failure while filling the new directory leaves the old rows untouched, so it does not poison the store.
-        let cell = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source, Threads::Several)?;
-        self.swap(generation, cell, meta)
+        let instance = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source, Threads::Several)?;
+        self.swap(generation, instance, meta)
     }
 
     /// The caller holds `generations`.
@@ -312,12 +313,12 @@ impl SealedState {
     }
 
     /// Switches the state to a new directory that is already synced. The caller holds `generations` and `applies`.
-    fn swap(&self, generation: u64, cell: Cell, meta: &StateMeta) -> Result<(), Error> {
+    fn swap(&self, generation: u64, instance: EngineInstance, meta: &StateMeta) -> Result<(), Error> {
         // This write is the commit point: a start before it opens the old directory, and a start after it the new one.
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
         let record = Record { engine: self.kind, generation, meta: meta.clone(), ..checkpoint.record().clone() };
-        self.poison.note(checkpoint.write(record).map_err(Error::File))?;
-        let next = Live::new(Arc::new(cell), meta.clone());
+        self.poison.poison_if_fatal(checkpoint.write(record).map_err(Error::File))?;
+        let next = LiveState::new(Arc::new(instance), meta.clone());
         let previous = {
             let mut live = self.live.write();
             self.cache.clear();
@@ -325,7 +326,7 @@ impl SealedState {
             self.publish(&next.meta);
             std::mem::replace(&mut *live, next)
         };
-        previous.cell.retire();
+        previous.instance.retire();
         Ok(())
     }
 }
@@ -336,10 +337,10 @@ impl StateStore for SealedState {
         if batch.changes.iter().any(|(key, value)| value.is_none() && is_history(key)) {
             self.check_history()?;
         }
-        let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let is_torn = planted(Bug::BatchTorn) && batch.applied.index.is_multiple_of(64);
         let prepared = self.prepare(&self.live.read(), batch);
-        let Prepared { mut changes, next, has_membership } = self.poison.note(prepared)?;
+        let Prepared { mut changes, next, has_membership } = self.poison.poison_if_fatal(prepared)?;
         if is_torn {
             changes.truncate(changes.len().saturating_sub(1));
         }
@@ -357,12 +358,12 @@ impl StateStore for SealedState {
                 changed.extend(changes.iter().map(|change| change.key.clone()));
             }
             for Change { key, value, old } in changes {
-                live.waiting.note(key, value, old.map(|old| old.len()));
+                live.write_buffer.note(key, value, old.map(|old| old.len()));
             }
-            live.waiting.note_meta(has_membership);
+            live.write_buffer.note_meta(has_membership);
             live.meta = Arc::new(next);
             self.publish(&live.meta);
-            live.waiting.bytes() >= live.cell.engine().waiting_bytes()
+            live.write_buffer.bytes() >= live.instance.engine().write_buffer_bytes_max()
         };
         if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
@@ -371,7 +372,7 @@ impl StateStore for SealedState {
         Arc::clone(&self.published.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn trust(&self) -> Trust {
+    fn trust(&self) -> Verification {
         self.poison.trust.clone()
     }
 
@@ -387,17 +388,17 @@ impl StateStore for SealedState {
 
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error> {
         self.poison.check()?;
-        let _turn = self.checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
+        let _checkpoints = self.checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
         let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
-        let (cell, meta) = self.live();
+        let (instance, meta) = self.live();
         drop(applies);
         if !planted(Bug::CheckpointUnsynced) {
-            self.poison.note(guarded("sync", || cell.engine().sync()))?;
+            self.poison.poison_if_fatal(catch_panic("sync", || instance.engine().sync()))?;
         }
         let record = Record { meta: (*meta).clone(), ..checkpoint.record().clone() };
-        self.poison.note(checkpoint.write(record).map_err(Error::File))?;
+        self.poison.poison_if_fatal(checkpoint.write(record).map_err(Error::File))?;
         Ok(meta)
     }
 
@@ -408,14 +409,17 @@ impl StateStore for SealedState {
     fn freeze(&self) -> Result<Box<dyn Frozen>, Error> {
         self.poison.check()?;
         // Block applies until the view is registered, or its undo buffer would miss a change.
-        let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
-        let (cell, meta) = self.live();
-        let past = self.poison.note(UndoBuffer::begin(cell.engine(), &*self.seal, UNDO_BUFFER_BYTES_MAX))?;
-        let past = Arc::new(Mutex::new(past));
-        self.live.write().views.push(Arc::downgrade(&past));
-        let (live, seal, poison) = (Arc::clone(&self.live), Arc::clone(&self.seal), Arc::clone(&self.poison));
-        Ok(Box::new(FrozenState { past, live, cell, meta, seal, poison, ahead: VecDeque::new() }))
+        let (instance, meta) = self.live();
+        let undo_buffer =
+            self.poison.poison_if_fatal(UndoBuffer::begin(instance.engine(), &*self.seal, UNDO_BUFFER_BYTES_MAX))?;
+        let undo_buffer = Arc::new(Mutex::new(undo_buffer));
+        self.live.write().views.push(Arc::downgrade(&undo_buffer));
+        let live = Arc::clone(&self.live);
+        let seal = Arc::clone(&self.seal);
+        let poison = Arc::clone(&self.poison);
+        Ok(Box::new(FrozenState { undo_buffer, live, instance, meta, seal, poison, ahead: VecDeque::new() }))
     }
 
     fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
@@ -434,8 +438,8 @@ impl StateStore for SealedState {
 
     fn health(&self) -> Result<(), Error> {
         self.poison.check()?;
-        let (cell, _) = self.live();
-        self.poison.note(guarded("work", || cell.engine().health()))
+        let (instance, _) = self.live();
+        self.poison.poison_if_fatal(catch_panic("work", || instance.engine().health()))
     }
 }
 
@@ -449,10 +453,10 @@ impl Drop for SealedState {
 }
 
 struct FrozenState {
-    past: Arc<Mutex<UndoBuffer>>,
+    undo_buffer: Arc<Mutex<UndoBuffer>>,
     /// Held shared during each step, so that no apply writes meanwhile.
-    live: Arc<RwLock<Live>>,
-    cell: Arc<Cell>,
+    live: Arc<RwLock<LiveState>>,
+    instance: Arc<EngineInstance>,
     meta: Arc<StateMeta>,
     seal: Arc<dyn RowSeal>,
     poison: Arc<Poison>,
@@ -465,8 +469,8 @@ impl FrozenState {
         if self.ahead.is_empty() {
             self.poison.check_history()?;
             let _live = self.live.read();
-            let mut past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
-            self.ahead = self.poison.note(past.step(self.cell.engine(), &*self.seal))?.into();
+            let mut undo_buffer = self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner);
+            self.ahead = self.poison.poison_if_fatal(undo_buffer.step(self.instance.engine(), &*self.seal))?.into();
         }
         Ok(self.ahead.pop_front())
     }
@@ -478,7 +482,8 @@ impl Frozen for FrozenState {
     }
 
     fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error> {
-        let (mut rows, mut bytes) = (Vec::new(), 0_usize);
+        let mut rows = Vec::new();
+        let mut bytes = 0_usize;
         while bytes < bytes_max || rows.is_empty() {
             let Some((key, value)) = self.next()? else { break };
             bytes = bytes.saturating_add(key.len() + value.len());
@@ -487,12 +492,12 @@ impl Frozen for FrozenState {
         Ok(rows)
     }
 
-    fn is_pressed(&self) -> bool {
-        self.past.lock().unwrap_or_else(PoisonError::into_inner).is_pressed()
+    fn is_nearly_full(&self) -> bool {
+        self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner).is_nearly_full()
     }
 
     fn report_mismatch(&self) {
-        let _ = self.poison.note::<()>(Err(Error::Damaged { prefix: 0 }));
+        let _ = self.poison.poison_if_fatal::<()>(Err(Error::Damaged { prefix: 0 }));
     }
 }
 

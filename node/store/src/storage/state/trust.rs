@@ -15,11 +15,11 @@ use tokio::sync::watch;
 /// The rows differ from those that were written, or the start was abandoned. The node applies nothing to them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the rows of the state were not verified")]
-pub struct Untrusted;
+pub struct NotVerified;
 
 /// The progress of a state's verification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Verifying {
+pub struct VerificationProgress {
     /// The number of rows read so far.
     pub read: u64,
     /// The total number of rows.
@@ -27,7 +27,7 @@ pub struct Verifying {
     pub elapsed: Duration,
 }
 
-impl Verifying {
+impl VerificationProgress {
     pub fn percent(&self) -> u64 {
         (u128::from(self.read) * 100 / u128::from(self.rows.max(1))).min(100) as u64
     }
@@ -52,23 +52,23 @@ struct Shared {
     read: AtomicU64,
     began: Instant,
     /// Mirrors `verdict` in an atomic, because every read of a row checks it.
-    is_given: AtomicBool,
+    is_verified: AtomicBool,
     verdict: watch::Sender<Verdict>,
 }
 
 /// The verification state of a store's rows. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Trust(Arc<Shared>);
+pub struct Verification(Arc<Shared>);
 
-impl Trust {
+impl Verification {
     fn new(rows: u64, verdict: Verdict) -> Self {
-        let is_given = AtomicBool::new(verdict == Verdict::Given);
+        let is_verified = AtomicBool::new(verdict == Verdict::Given);
         let verdict = watch::Sender::new(verdict);
-        Self(Arc::new(Shared { rows, read: AtomicU64::new(0), began: Instant::now(), is_given, verdict }))
+        Self(Arc::new(Shared { rows, read: AtomicU64::new(0), began: Instant::now(), is_verified, verdict }))
     }
 
     /// Returns the state for rows that were verified, or written by this process.
-    pub fn given() -> Self {
+    pub fn verified() -> Self {
         Self::new(0, Verdict::Given)
     }
 
@@ -88,12 +88,12 @@ impl Trust {
     }
 
     /// Whether the rows may be read and written.
-    pub fn is_given(&self) -> bool {
-        self.0.is_given.load(Ordering::Acquire)
+    pub fn is_verified(&self) -> bool {
+        self.0.is_verified.load(Ordering::Acquire)
     }
 
-    pub(crate) fn give(&self) {
-        self.0.is_given.store(true, Ordering::Release);
+    pub(crate) fn mark_verified(&self) {
+        self.0.is_verified.store(true, Ordering::Release);
         self.0.verdict.send_replace(Verdict::Given);
     }
 
@@ -102,9 +102,9 @@ impl Trust {
     }
 
     /// Returns the progress of the verification, or `None` once it has ended.
-    pub fn verifying(&self) -> Option<Verifying> {
+    pub fn verifying(&self) -> Option<VerificationProgress> {
         let Shared { rows, read, began, verdict, .. } = &*self.0;
-        (*verdict.borrow() == Verdict::Pending).then(|| Verifying {
+        (*verdict.borrow() == Verdict::Pending).then(|| VerificationProgress {
             read: read.load(Ordering::Relaxed).min(*rows),
             rows: *rows,
             elapsed: began.elapsed(),
@@ -115,11 +115,11 @@ impl Trust {
     ///
     /// # Errors
     /// The verification failed.
-    pub async fn wait(&self) -> Result<(), Untrusted> {
+    pub async fn wait(&self) -> Result<(), NotVerified> {
         let mut verdict = self.0.verdict.subscribe();
         match verdict.wait_for(|verdict| *verdict != Verdict::Pending).await.map(|verdict| *verdict) {
             Ok(Verdict::Given) => Ok(()),
-            Ok(Verdict::Refused | Verdict::Pending) | Err(_) => Err(Untrusted),
+            Ok(Verdict::Refused | Verdict::Pending) | Err(_) => Err(NotVerified),
         }
     }
 }
@@ -131,19 +131,19 @@ mod tests {
 
     #[test]
     fn progress_reports_percentage_and_remaining_time() {
-        let verifying = Verifying { read: 0, rows: 1_000, elapsed: Duration::from_secs(3) };
+        let verifying = VerificationProgress { read: 0, rows: 1_000, elapsed: Duration::from_secs(3) };
         assert_eq!((verifying.percent(), verifying.left()), (0, None));
-        let verifying = Verifying { read: 250, ..verifying };
+        let verifying = VerificationProgress { read: 250, ..verifying };
         assert_eq!((verifying.percent(), verifying.left()), (25, Some(Duration::from_secs(9))));
-        let none = Verifying { read: 0, rows: 0, elapsed: Duration::ZERO };
+        let none = VerificationProgress { read: 0, rows: 0, elapsed: Duration::ZERO };
         assert_eq!((none.percent(), none.left()), (0, None));
     }
 
     #[tokio::test]
     async fn waiters_receive_the_result_of_the_verification() {
-        Trust::given().wait().await.unwrap();
+        Verification::verified().wait().await.unwrap();
         for good in [true, false] {
-            let trust = Trust::pending(7);
+            let trust = Verification::pending(7);
             let waiting = tokio::spawn({
                 let trust = trust.clone();
                 async move { trust.wait().await }
@@ -151,11 +151,11 @@ mod tests {
             trust.note_read(3);
             assert_eq!(trust.verifying().map(|verifying| (verifying.read, verifying.rows)), Some((3, 7)));
             if good {
-                trust.give()
+                trust.mark_verified()
             } else {
                 trust.refuse()
             }
-            assert_eq!(waiting.await.unwrap(), if good { Ok(()) } else { Err(Untrusted) });
+            assert_eq!(waiting.await.unwrap(), if good { Ok(()) } else { Err(NotVerified) });
             assert_eq!(trust.verifying(), None);
         }
     }

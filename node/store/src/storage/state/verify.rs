@@ -6,9 +6,9 @@
 //! ```
 
 use super::checksum::Checksum;
-use super::engine::{Engine, guarded};
+use super::engine::{Engine, catch_panic};
 use super::history::is_history;
-use super::{Error, StateMeta, Trust, digest, rows};
+use super::{Error, StateMeta, Verification, digest, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
 use crate::storage::row_seal::RowSeal;
 use plantao_client_core::work::is_inline;
@@ -30,7 +30,12 @@ pub(crate) struct Scan {
 }
 
 /// Reads every stored byte. The caller compares count and content digest with `meta`.
-pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, meta: &StateMeta, trust: &Trust) -> Result<Scan, Error> {
+pub(crate) fn scan(
+    engine: &dyn Engine,
+    seal: &dyn RowSeal,
+    meta: &StateMeta,
+    trust: &Verification,
+) -> Result<Scan, Error> {
     let scanner = |depth| Scanner { engine, seal, trust, depth };
     if let Some(written) = Checksum::read(engine, seal, meta)? {
         let found = scanner(Depth::StoredBytes).scan()?;
@@ -47,7 +52,7 @@ pub(crate) fn scan_without_history(
     engine: &dyn Engine,
     seal: &dyn RowSeal,
     meta: &StateMeta,
-    trust: &Trust,
+    trust: &Verification,
 ) -> Result<Option<Checksum>, Error> {
     let Some(written) = Checksum::read(engine, seal, meta)? else { return Ok(None) };
     let found = Scanner { engine, seal, trust, depth: Depth::WithoutHistory }.scan()?;
@@ -71,7 +76,7 @@ enum Depth {
 struct Scanner<'a> {
     engine: &'a dyn Engine,
     seal: &'a dyn RowSeal,
-    trust: &'a Trust,
+    trust: &'a Verification,
     depth: Depth,
 }
 
@@ -107,8 +112,10 @@ impl Scanner<'_> {
     }
 
     fn scan_kind(&self, kind: u8, found: &mut Scan) -> Result<(), Error> {
-        let (mut result, mut last, mut said) = (Ok(()), Vec::new(), found.rows);
-        guarded("read", || {
+        let mut result = Ok(());
+        let mut last = Vec::new();
+        let mut said = found.rows;
+        catch_panic("read", || {
             self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
                 // A damaged engine has been seen to return a key twice, or keys out of order.
                 let follows = key > last.as_slice() && key.first() == Some(&kind);

@@ -11,7 +11,7 @@
 //! the rest.
 
 use super::checksum::Checksum;
-use super::engine::{RawBatch, RawView, guarded};
+use super::engine::{RawBatch, RawView, catch_panic};
 use super::{Error, StateMeta, fill, rows};
 use crate::storage::row_seal::RowSeal;
 use plantao_domain::Changes;
@@ -38,10 +38,10 @@ pub(super) struct WriteBuffer {
 struct Kind {
     rows: Changes,
     /// The rows of the last flush.
-    given: Changes,
+    last_flushed: Changes,
     /// An upper bound on the engine's keys; `None` while it is not known.
     end: Option<Vec<u8>>,
-    end_before_given: Option<Vec<u8>>,
+    end_before_last_flush: Option<Vec<u8>>,
 }
 
 fn kind_of(key: &[u8]) -> usize {
@@ -64,9 +64,9 @@ impl WriteBuffer {
     /// Returns `Some(None)` if the row is known to be absent, and `None` if the buffer does not know.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
         let kind = &self.kinds[kind_of(key)];
-        match find(&kind.rows, key).or_else(|| find(&kind.given, key)) {
+        match find(&kind.rows, key).or_else(|| find(&kind.last_flushed, key)) {
             Some(known) => Some(known.as_deref()),
-            None => (key > kind.end_before_given.as_deref()?).then_some(None),
+            None => (key > kind.end_before_last_flush.as_deref()?).then_some(None),
         }
     }
 
@@ -77,7 +77,8 @@ impl WriteBuffer {
 
     /// Returns a superset of the [`Self::rows`] in the range. Only the rare range over several kinds needs a copy.
     pub(super) fn covering(&self, range: &Range<&[u8]>) -> Cow<'_, Changes> {
-        let (first, end) = (kind_of(range.start), kind_of(range.end) + usize::from(range.end.len() > 1));
+        let first = kind_of(range.start);
+        let end = kind_of(range.end) + usize::from(range.end.len() > 1);
         match self.kinds.get(first..end).unwrap_or_default() {
             [kind] => Cow::Borrowed(&kind.rows),
             kinds => Cow::Owned(kinds.iter().flat_map(|kind| kind.rows.clone()).collect()),
@@ -138,7 +139,7 @@ impl WriteBuffer {
         for (byte, kind) in (0..u8::MAX).zip(&mut self.kinds) {
             if kind.end.is_none() && !kind.rows.is_empty() {
                 let mut end = Vec::new();
-                guarded("read", || {
+                catch_panic("read", || {
                     raw.range(&[byte], &[byte + 1], Order::Descending, &mut |key, _| {
                         end = key.to_vec();
                         false
@@ -151,11 +152,11 @@ impl WriteBuffer {
     }
 
     /// Empties the buffer after its rows were written to the engine.
-    pub(super) fn give(&mut self) {
+    pub(super) fn mark_flushed(&mut self) {
         for kind in &mut self.kinds {
-            kind.given = std::mem::take(&mut kind.rows);
-            kind.end_before_given.clone_from(&kind.end);
-            if let (Some(end), Some((last, _))) = (&mut kind.end, kind.given.last_key_value())
+            kind.last_flushed = std::mem::take(&mut kind.rows);
+            kind.end_before_last_flush.clone_from(&kind.end);
+            if let (Some(end), Some((last, _))) = (&mut kind.end, kind.last_flushed.last_key_value())
                 && *end < *last
             {
                 end.clone_from(last);
@@ -229,7 +230,7 @@ mod tests {
                             None => drop(raw.0.remove(&key)),
                         }
                     }
-                    waiting.give();
+                    waiting.mark_flushed();
                     assert!(!waiting.is_due() && waiting.bytes() == 0);
                     if round < 8 {
                         waiting = WriteBuffer::default();

@@ -30,16 +30,18 @@ const WINDOWS: usize = 4 * 1024;
 
 /// The keys of one window without their common prefix. They share one allocation, because each booking rebuilds three windows.
 #[derive(Clone, PartialEq, Eq)]
-struct Tails {
+struct KeySuffixes {
     /// The length of every tail, or 0 before the first is added.
     each: usize,
     sorted: Arc<[u8]>,
 }
 
-impl Tails {
+impl KeySuffixes {
     /// Returns `None` if the tails are too many or differ in length.
     fn of<'a>(tails: impl IntoIterator<Item = &'a [u8]>) -> Option<Self> {
-        let (mut each, mut count, mut sorted) = (0, 0, Vec::new());
+        let mut each = 0;
+        let mut count = 0;
+        let mut sorted = Vec::new();
         for tail in tails {
             count += 1;
             if count > KEYS_MAX || tail.is_empty() || (each != 0 && tail.len() != each) {
@@ -67,13 +69,13 @@ impl Tails {
 #[derive(Clone)]
 struct ByBytes;
 
-impl Weighter<Vec<u8>, Tails> for ByBytes {
-    fn weight(&self, window: &Vec<u8>, tails: &Tails) -> u64 {
+impl Weighter<Vec<u8>, KeySuffixes> for ByBytes {
+    fn weight(&self, window: &Vec<u8>, tails: &KeySuffixes) -> u64 {
         (window.len() + tails.sorted.len() + ENTRY_BYTES) as u64
     }
 }
 
-pub(super) struct WindowCache(Cache<Vec<u8>, Tails, ByBytes, RandomState>);
+pub(super) struct WindowCache(Cache<Vec<u8>, KeySuffixes, ByBytes, RandomState>);
 
 impl WindowCache {
     pub(super) fn new() -> Self {
@@ -107,7 +109,7 @@ impl WindowCache {
                     if found.iter().any(|(_, value)| !value.is_empty()) {
                         return None;
                     }
-                    let tails = Tails::of(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
+                    let tails = KeySuffixes::of(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
                     self.0.insert(window.clone(), tails.clone());
                     tails
                 }

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stored_filter_has_every_key_and_few_others() {
+    fn stored_key_filter_has_no_false_negatives_and_few_false_positives() {
         let (dir, mut filter) = (tempfile::tempdir().unwrap(), KeyFilter::largest());
         (0..10_000_u32).for_each(|key| filter.insert(&key.to_be_bytes()));
         filter.shrunk().write(&dir.path().join("filter")).unwrap();

@@ -19,9 +19,9 @@ const STEPS_NEAR: usize = 3;
 const STEPS_MAX: usize = 24;
 
 #[derive(Default)]
-pub(super) struct Signposts(Mutex<BTreeSet<Box<[u8]>>>);
+pub(super) struct SeekHints(Mutex<BTreeSet<Box<[u8]>>>);
 
-impl Signposts {
+impl SeekHints {
     /// The last entry whose key is below `bound`. `walk(from, to)` gives the entries with `from <= key < to`, in order.
     pub(super) fn last_below<K: AsRef<[u8]>, V, Walk: Iterator<Item = Result<(K, V), EngineError>>>(
         &self,
@@ -29,7 +29,8 @@ impl Signposts {
         walk: impl Fn(&[u8], &[u8]) -> Walk,
     ) -> Result<Option<(K, V)>, EngineError> {
         // No key lies between `to` and `bound`, and `found` is the highest entry seen below them.
-        let (mut from, mut to) = (self.before(bound), bound.to_vec());
+        let mut from = self.before(bound);
+        let mut to = bound.to_vec();
         let mut found = None;
         let mut is_near = true;
         loop {
@@ -106,7 +107,7 @@ mod tests {
     use std::cell::Cell;
 
     /// The last key below `bound`, and how many keys the search read.
-    fn search(signposts: &Signposts, keys: &BTreeSet<Vec<u8>>, bound: &[u8]) -> (Option<Vec<u8>>, usize) {
+    fn search(signposts: &SeekHints, keys: &BTreeSet<Vec<u8>>, bound: &[u8]) -> (Option<Vec<u8>>, usize) {
         let read = Cell::new(0);
         let walk = |from: &[u8], to: &[u8]| {
             keys.range(from.to_vec()..to.to_vec()).inspect(|_| read.set(read.get() + 1)).map(|key| Ok((key, ())))
@@ -115,9 +116,9 @@ mod tests {
     }
 
     #[test]
-    fn a_search_among_many_keys_reads_few_and_its_repetition_one() {
+    fn search_reads_few_keys_and_only_one_when_repeated() {
         let key = |number: u64| [&[0xC3, 1][..], &(!number).to_be_bytes()].concat();
-        let (signposts, keys) = (Signposts::default(), (0..100_000).map(key).collect());
+        let (signposts, keys) = (SeekHints::default(), (0..100_000).map(key).collect());
         for (bound, last) in [(vec![0xF0], key(0)), (key(31_415), key(31_416))] {
             let (found, read) = search(&signposts, &keys, &bound);
             assert!(found.as_ref() == Some(&last) && read < 500, "{found:?} after {read} keys");
@@ -128,14 +129,14 @@ mod tests {
     #[test]
     fn keys_that_differ_only_in_their_number_of_zeros_are_distinguished() {
         let keys = (1..200).map(|length| vec![0; length]).collect();
-        assert_eq!(search(&Signposts::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
-        assert_eq!(search(&Signposts::default(), &keys, &[1]).0, Some(vec![0; 199]));
-        assert_eq!(search(&Signposts::default(), &keys, &[0]).0, None);
+        assert_eq!(search(&SeekHints::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
+        assert_eq!(search(&SeekHints::default(), &keys, &[1]).0, Some(vec![0; 199]));
+        assert_eq!(search(&SeekHints::default(), &keys, &[0]).0, None);
     }
 
     #[test]
-    fn signposts_are_bounded() {
-        let signposts = Signposts::default();
+    fn seek_hints_are_bounded() {
+        let signposts = SeekHints::default();
         (0..=SIGNPOSTS_MAX).for_each(|number| signposts.insert(&number.to_be_bytes()));
         assert_eq!(signposts.keys().len(), SIGNPOSTS_MAX / 2 + 1);
     }

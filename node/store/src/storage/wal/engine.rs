@@ -15,7 +15,7 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use raft_log::codeq::{Decode, Encode};
 use raft_log::{DumpApi, RaftLogAction, WALRecord};
 
-use super::record::{Place, Record, Run, damaged};
+use super::record::{EntryRun, Record, RecordPosition, damaged};
 use super::spans::Spans;
 use super::survey::Step;
 use super::{Ballot, EntryId, PayloadSeal, WalOptions, WalState};
@@ -31,17 +31,17 @@ const ENGINE_CACHE_ITEMS: usize = 1024;
 struct LogTypes;
 
 impl raft_log::Types for LogTypes {
-    type LogId = Place;
-    type LogPayload = Run;
+    type LogId = RecordPosition;
+    type LogPayload = EntryRun;
     type Vote = Ballot;
     type Callback = Synced;
     type UserData = NoUserData;
 
-    fn log_index(place: &Place) -> u64 {
+    fn log_index(place: &RecordPosition) -> u64 {
         place.record
     }
 
-    fn payload_size(run: &Run) -> u64 {
+    fn payload_size(run: &EntryRun) -> u64 {
         run.bytes() as u64
     }
 }
@@ -127,9 +127,9 @@ impl Engine {
         let state = self.log.log_state();
         WalState {
             vote: state.vote().copied(),
-            last: state.last().and_then(Place::last),
-            purged: state.purged().and_then(Place::last),
-            committed: state.committed().and_then(Place::last),
+            last: state.last().and_then(RecordPosition::last),
+            purged: state.purged().and_then(RecordPosition::last),
+            committed: state.committed().and_then(RecordPosition::last),
         }
     }
 
@@ -157,13 +157,13 @@ impl Engine {
 
     /// Appends runs, each given with the id of its first entry. A run must follow the last entry; an empty log may begin
     /// anywhere.
-    pub(super) fn append(&mut self, runs: impl IntoIterator<Item = (EntryId, Run)>) -> io::Result<()> {
+    pub(super) fn append(&mut self, runs: impl IntoIterator<Item = (EntryId, EntryRun)>) -> io::Result<()> {
         for (first, run) in runs {
             if self.state().last.is_some_and(|last| first <= last || first.index != last.index.saturating_add(1)) {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "an entry does not follow the last one"));
             }
             let last = EntryId { index: first.index.saturating_add(u64::from(run.count).saturating_sub(1)), ..first };
-            let place = Place::new(self.record().saturating_add(1), Some(last));
+            let place = RecordPosition::new(self.record().saturating_add(1), Some(last));
             self.log.append([(place, run)])?;
             self.spans.add(first, place.end, place.record);
         }
@@ -181,7 +181,7 @@ impl Engine {
         if Some(id) <= state.committed || self.id_at(id.index) != Some(id) {
             return Ok(false);
         }
-        self.log.commit(Place::new(self.record(), Some(id))).map(|_| true)
+        self.log.commit(RecordPosition::new(self.record(), Some(id))).map(|_| true)
     }
 
     /// Removes the entries after `keep`, or all entries for `None`.
@@ -192,8 +192,8 @@ impl Engine {
         }
         // If the log begins after `keep`, all its entries are removed.
         let keep = keep.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
-        let place = Place::new(self.record().saturating_add(1), keep);
-        self.log.append([(place, Run::default())])?;
+        let place = RecordPosition::new(self.record().saturating_add(1), keep);
+        self.log.append([(place, EntryRun::default())])?;
         self.spans.cut(place.end);
         Ok(())
     }
@@ -202,8 +202,11 @@ impl Engine {
     pub(super) fn close_file(&mut self) -> io::Result<()> {
         loop {
             let before = self.log.stat().open_chunk.size;
-            self.log.append([(Place::new(self.record().saturating_add(1), self.state().last), Run::padding())])?;
-            if self.log.stat().open_chunk.size < before + Run::padding().bytes() as u64 {
+            self.log.append([(
+                RecordPosition::new(self.record().saturating_add(1), self.state().last),
+                EntryRun::padding(),
+            )])?;
+            if self.log.stat().open_chunk.size < before + EntryRun::padding().bytes() as u64 {
                 return Ok(());
             }
         }
@@ -220,7 +223,7 @@ impl Engine {
             let Some(freed) = self.spans.free(upto.index) else { return Ok(()) };
             freed
         };
-        self.log.purge(Place::new(record, Some(upto))).map(drop)
+        self.log.purge(RecordPosition::new(record, Some(upto))).map(drop)
     }
 
     /// Passes the written records to the engine's thread, which syncs them and then calls `synced`.
@@ -239,11 +242,11 @@ impl Engine {
     pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Record>> {
         let mut records = Vec::new();
         let mut bytes = 0;
-        for (record, first, asked) in self.spans.records(from, to) {
+        for (record, first, requested) in self.spans.records(from, to) {
             let read = self.log.read(record, record.saturating_add(1)).next();
             let (_, run) = read.unwrap_or_else(|| Err(damaged("a record is gone")))?;
             bytes += run.bytes();
-            records.push(Record { first, run, asked });
+            records.push(Record { first, run, requested });
             if bytes >= bytes_max {
                 break;
             }
@@ -263,10 +266,10 @@ fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<Spans> {
     let mut spans = Spans::default();
     log.dump().write_with(|_, _, read| {
         let (_, record) = read?;
-        let WALRecord::Action(RaftLogAction::Append(place, Run { count, .. })) = record else { return Ok(()) };
+        let WALRecord::Action(RaftLogAction::Append(place, EntryRun { count, .. })) = record else { return Ok(()) };
         match place.first(count) {
             _ if Some(place.record) <= purged => {}
-            Some(first) if spans.precede(first.index) => spans.add(first, place.end, place.record),
+            Some(first) if spans.accepts_next(first.index) => spans.add(first, place.end, place.record),
             None if count == 0 => spans.cut(place.end),
             _ => return Err(damaged("a record does not follow the one before it")),
         }
@@ -284,7 +287,7 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
     let mut rest = bytes;
     let record = raft_log::RaftLogRecord::<LogTypes>::decode(&mut rest).ok()?;
     let step = match record {
-        WALRecord::Action(RaftLogAction::Append(place, Run { count: 0, .. })) => Step::TruncateAfter(place.last()),
+        WALRecord::Action(RaftLogAction::Append(place, EntryRun { count: 0, .. })) => Step::TruncateAfter(place.last()),
         WALRecord::Action(RaftLogAction::Append(place, run)) => {
             let first = place.first(run.count)?;
             Step::Append { first, end: place.end, entries: run.open(first, seal).ok() }
@@ -294,9 +297,10 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
         WALRecord::Action(RaftLogAction::PurgeUpto(place)) => Step::PurgeUpTo(place.last()?),
         WALRecord::Action(RaftLogAction::Commit(place)) => place.last().map_or(Step::Nothing, Step::Commit),
         WALRecord::Action(RaftLogAction::SaveVote(_)) => Step::Nothing,
-        WALRecord::Checkpoint(state) => {
-            Step::Checkpoint { last: state.last().and_then(Place::last), purged: state.purged().and_then(Place::last) }
-        }
+        WALRecord::Checkpoint(state) => Step::Checkpoint {
+            last: state.last().and_then(RecordPosition::last),
+            purged: state.purged().and_then(RecordPosition::last),
+        },
     };
     Some((step, bytes.len() - rest.len()))
 }

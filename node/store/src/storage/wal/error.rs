@@ -6,7 +6,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::{PAYLOAD_BYTES_MAX, Survey};
+use super::{DamageReport, PAYLOAD_BYTES_MAX};
 use crate::storage::fs::FsError;
 use crate::storage::seal::OpenError;
 use crate::storage::watermark::{LogIdentity, WatermarkError};
@@ -100,14 +100,14 @@ pub enum OpenWalError {
         "the raft log in {directory} is behind its watermark: {what} was {}, and is {}; what node {node} had promised \
          to the cluster is lost, so it must never vote again under this id; remove node {node} from the cluster and \
          join with an empty data directory under a fresh id",
-        Shown(mark),
-        Shown(log)
+        OptionalDetail(mark),
+        OptionalDetail(log)
     )]
     BehindWatermark {
         directory: PathBuf,
         node: u64,
         /// The value in which the log is behind.
-        what: Promise,
+        what: WatermarkClaim,
         /// The value in the watermark.
         mark: Option<String>,
         /// The value in the log.
@@ -121,7 +121,7 @@ pub enum OpenWalError {
     Damaged {
         directory: PathBuf,
         /// Lists the entries that are still intact.
-        survey: Box<Survey>,
+        survey: Box<DamageReport>,
         #[source]
         source: io::Error,
     },
@@ -160,7 +160,7 @@ pub enum OpenWalError {
 
 /// The values in the watermark that the log must have reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Promise {
+pub enum WatermarkClaim {
     /// The last synced entry.
     LastEntry,
     /// The last purged entry.
@@ -168,7 +168,7 @@ pub enum Promise {
     Vote,
 }
 
-impl fmt::Display for Promise {
+impl fmt::Display for WatermarkClaim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::LastEntry => "the last entry",
@@ -178,9 +178,9 @@ impl fmt::Display for Promise {
     }
 }
 
-struct Shown<'a>(&'a Option<String>);
+struct OptionalDetail<'a>(&'a Option<String>);
 
-impl fmt::Display for Shown<'_> {
+impl fmt::Display for OptionalDetail<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.as_deref().unwrap_or("none"))
     }

@@ -21,7 +21,7 @@ fn cost(entry: &LogEntry) -> usize {
 }
 
 #[derive(Debug)]
-pub(super) struct Image {
+pub(super) struct MemoryLog {
     state: WalState,
     /// The index of the first entry: the one after the purged entry, or the first that was appended to an empty log.
     first: u64,
@@ -45,7 +45,7 @@ pub(super) enum Plan {
     OnDisk { range: Range<u64>, epoch: u64 },
 }
 
-impl Image {
+impl MemoryLog {
     pub(super) fn new(state: WalState, cache_bytes_max: usize) -> Self {
         let synced_end = state.next_index();
         let first = state.purged.map_or(0, |id| id.index.saturating_add(1));
@@ -126,7 +126,8 @@ impl Image {
     /// Plans the read of the longest prefix of `range` that has one source. From memory it takes up to `bytes_max`, but at least
     /// one entry.
     pub(super) fn plan(&self, range: &Range<u64>, bytes_max: usize) -> Plan {
-        let (start, end) = (range.start.max(self.first), range.end.min(self.state.next_index()));
+        let start = range.start.max(self.first);
+        let end = range.end.min(self.state.next_index());
         if start >= end {
             return Plan::Nothing;
         }
@@ -171,7 +172,7 @@ mod tests {
     /// The sync of truncated entries must not let their replacements be evicted, because the disk still has the old entries.
     #[test]
     fn a_sync_from_before_a_truncation_does_not_cover_later_entries() {
-        let mut image = Image::new(WalState::default(), 0);
+        let mut image = MemoryLog::new(WalState::default(), 0);
         image.append(&entries(1, 0..10)).unwrap();
         let epoch = image.epoch();
         image.truncate_after(Some(EntryId { term: 1, node: 1, index: 4 }));

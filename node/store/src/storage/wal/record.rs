@@ -31,7 +31,7 @@ const TAG_VOTE: u8 = b'V';
 
 /// Where the log ends after a record. Records are numbered, so a later record sorts higher even if it shortens the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Place {
+pub(super) struct RecordPosition {
     pub(super) record: u64,
     term: u64,
     node: u64,
@@ -39,7 +39,7 @@ pub(super) struct Place {
     pub(super) end: u64,
 }
 
-impl Place {
+impl RecordPosition {
     /// Returns the place of a record after which the log ends with `last`. `None` means an empty log.
     pub(super) fn new(record: u64, last: Option<EntryId>) -> Self {
         let EntryId { term, node, index } = last.unwrap_or_default();
@@ -60,19 +60,19 @@ impl Place {
 
 /// Consecutive entries of one leader, encrypted together as they are stored on disk.
 #[derive(Clone, Default)]
-pub(super) struct Run {
+pub(super) struct EntryRun {
     pub(super) count: u32,
     sealed: Bytes,
 }
 
 /// Omits the ciphertext, because the engine prints records on unexpected errors, and it does not belong in service logs.
-impl std::fmt::Debug for Run {
+impl std::fmt::Debug for EntryRun {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Run({} entries, {} bytes)", self.count, self.sealed.len())
+        write!(f, "EntryRun({} entries, {} bytes)", self.count, self.sealed.len())
     }
 }
 
-impl Run {
+impl EntryRun {
     /// Returns a run without entries that only fills space.
     pub(super) fn padding() -> Self {
         Self { count: 0, sealed: vec![0x55; RUN_BYTES * 8].into() }
@@ -86,7 +86,8 @@ impl Run {
         let mut entries = entries.into_iter().peekable();
         let mut runs = Vec::new();
         while let Some(first) = entries.peek().map(|entry| entry.id) {
-            let (mut count, mut frames) = (0, Vec::new());
+            let mut count = 0;
+            let mut frames = Vec::new();
             let leader = (first.term, first.node);
             while let Some(LogEntry { payload, .. }) =
                 entries.next_if(|entry| (entry.id.term, entry.id.node) == leader && frames.len() < RUN_BYTES)
@@ -135,22 +136,22 @@ impl Run {
 #[derive(Debug)]
 pub(super) struct Record {
     pub(super) first: EntryId,
-    pub(super) run: Run,
+    pub(super) run: EntryRun,
     /// The indexes of the requested entries in this record.
-    pub(super) asked: Range<u64>,
+    pub(super) requested: Range<u64>,
 }
 
 impl Record {
     /// Decrypts the record, and returns the requested entries.
     pub(super) fn open(&self, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
         let mut entries = self.run.open(self.first, seal)?;
-        entries.retain(|entry| self.asked.contains(&entry.id.index));
+        entries.retain(|entry| self.requested.contains(&entry.id.index));
         Ok(entries)
     }
 
     /// The index of the first requested entry.
     pub(super) fn index(&self) -> u64 {
-        self.asked.start
+        self.requested.start
     }
 }
 
@@ -161,14 +162,14 @@ pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
         T::decode(bytes).ok()?.encode(&mut made).ok()?;
         Some(made)
     }
-    [one::<Place>(bytes), one::<Ballot>(bytes), one::<Run>(bytes)]
+    [one::<RecordPosition>(bytes), one::<Ballot>(bytes), one::<EntryRun>(bytes)]
 }
 
 /// For `plantao_node::fuzzing`.
 pub(super) fn run(sealed: &[u8]) -> Vec<u8> {
     let mut made = Vec::new();
     // Encoding fails before it writes anything, so an error gives an empty result.
-    let _ = Run { count: 1, sealed: Bytes::copy_from_slice(sealed) }.encode(&mut made);
+    let _ = EntryRun { count: 1, sealed: Bytes::copy_from_slice(sealed) }.encode(&mut made);
     made
 }
 
@@ -194,7 +195,7 @@ fn read_short(reader: &mut impl Read) -> io::Result<u32> {
     Ok(u32::from_be_bytes(bytes))
 }
 
-impl Encode for Place {
+impl Encode for RecordPosition {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
         let mut bytes = [TAG_PLACE; 33];
         let (_, numbers) = bytes.split_at_mut(1);
@@ -206,7 +207,7 @@ impl Encode for Place {
     }
 }
 
-impl Decode for Place {
+impl Decode for RecordPosition {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         read_tag(&mut reader, TAG_PLACE)?;
         let mut number = || read_number(&mut reader);
@@ -238,7 +239,7 @@ impl Decode for Ballot {
     }
 }
 
-impl Encode for Run {
+impl Encode for EntryRun {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
         let length = u32::try_from(self.sealed.len())
             .ok()
@@ -252,7 +253,7 @@ impl Encode for Run {
     }
 }
 
-impl Decode for Run {
+impl Decode for EntryRun {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         read_tag(&mut reader, TAG_RUN)?;
         let (count, length) = (read_short(&mut reader)?, read_short(&mut reader)?);

@@ -1,7 +1,7 @@
 //! Reads the entries of a log that may be damaged, or that was copied during a write. No node ever votes with such a log.
 
 use super::survey::{Step, read_steps};
-use super::{EntryId, LogEntry, Mark, PayloadSeal};
+use super::{EntryId, LogEntry, PayloadSeal, SyncedPosition};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -22,8 +22,9 @@ impl Salvage {
     ///
     /// # Errors
     /// The files cannot be read.
-    pub fn of(directory: &Path, mark: Option<Mark>, from: u64, seal: &dyn PayloadSeal) -> io::Result<Self> {
-        let (mut log, after) = (Self::default(), |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1)));
+    pub fn of(directory: &Path, mark: Option<SyncedPosition>, from: u64, seal: &dyn PayloadSeal) -> io::Result<Self> {
+        let mut log = Self::default();
+        let after = |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1));
         read_steps(directory, seal, &mut |step| match step {
             Step::Append { first, end, entries } => {
                 log.cut(first.index);

@@ -39,7 +39,7 @@ impl Spans {
     }
 
     /// Whether an entry with this index may come next.
-    pub(super) fn precede(&self, index: u64) -> bool {
+    pub(super) fn accepts_next(&self, index: u64) -> bool {
         self.spans.is_empty() || index == self.end
     }
 
@@ -64,7 +64,7 @@ impl Spans {
         let records = self.spans.iter().skip(begin).zip(ends);
         records
             .map(move |(span, end)| (span.record, span.first, span.first.index.max(from)..end.min(to)))
-            .take_while(|(_, _, asked)| !asked.is_empty())
+            .take_while(|(_, _, requested)| !requested.is_empty())
     }
 
     /// Drops the records that have no entry after `index`. Returns the last dropped record number and the last dropped entry.

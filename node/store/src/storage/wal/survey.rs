@@ -8,7 +8,7 @@
 //! ```
 
 use super::engine::read_record;
-use super::{EntryId, LogEntry, Mark, PayloadSeal};
+use super::{EntryId, LogEntry, PayloadSeal, SyncedPosition};
 use crate::storage::fs::{FsError, read_bounded};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -72,7 +72,7 @@ pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dy
 
 /// Lists the intact and the lost entries of a log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Survey {
+pub struct DamageReport {
     first: u64,
     end: u64,
     whole: BTreeMap<u64, EntryId>,
@@ -112,13 +112,13 @@ impl fmt::Display for Indices {
     }
 }
 
-impl Survey {
+impl DamageReport {
     /// Reads every file of the log in `directory`. Blocks. `mark` comes from the watermark, if that is intact, and proves which
     /// entries the log once had.
     ///
     /// # Errors
     /// The files cannot be read.
-    pub fn of(directory: &Path, mark: Option<Mark>, seal: &dyn PayloadSeal) -> io::Result<Self> {
+    pub fn of(directory: &Path, mark: Option<SyncedPosition>, seal: &dyn PayloadSeal) -> io::Result<Self> {
         let mut survey = Self::default();
         survey.unread_bytes = read_steps(directory, seal, &mut |step| survey.take(step))?;
         if let Some(mark) = mark {
@@ -189,7 +189,7 @@ impl Survey {
 }
 
 /// Formats a clause about the damage for an error message. The clause is empty if nothing more is known.
-impl fmt::Display for Survey {
+impl fmt::Display for DamageReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lost = self.lost();
         match self.known() {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use super::engine::read_record;
 use super::survey::Step;
 use super::{EntryId, PayloadSeal};
-use crate::storage::fs::{FsError, read_bounded, write_over};
+use crate::storage::fs::{FsError, overwrite_in_place, read_bounded};
 
 /// The size limit for reading a file. A log file exceeds its target size only by its last record.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -30,7 +30,7 @@ pub(super) fn rewrite_tail(directory: &Path, synced: Option<EntryId>, seal: &dyn
         }
     }
     // Write the oldest file first, so that a power cut leaves a shorter log and never a hole.
-    ends.iter().rev().try_for_each(|(path, from)| write_over(path, *from as u64, &read_end(path, *from, seal)?))
+    ends.iter().rev().try_for_each(|(path, from)| overwrite_in_place(path, *from as u64, &read_end(path, *from, seal)?))
 }
 
 /// Returns the offset of the record that holds `entry`, if the file has it.

@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
-use super::record::Run;
+use super::record::EntryRun;
 use super::testing::{create, identity, seal};
 use super::*;
 
@@ -152,7 +152,7 @@ async fn entries_stay_in_order_whichever_thread_writes_them() {
 
 /// The log's threads wait for each other at shutdown, so a callback that drops the last handle must not wait for them.
 #[tokio::test]
-async fn a_callback_may_hold_the_last_handle() {
+async fn dropping_the_last_log_handle_in_a_callback_does_not_deadlock() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     let (last, (alone, is_alone)) = (wal.clone(), std::sync::mpsc::channel());
@@ -197,7 +197,7 @@ async fn commit_index_is_written_without_another_append() {
 fn only_an_entry_that_the_log_holds_is_noted_as_committed() {
     let directory = tempfile::tempdir().unwrap();
     let mut engine = Engine::open(directory.path(), &small()).unwrap();
-    let add = |engine: &mut Engine, entry| engine.append(Run::seal([&entry], &*seal())).unwrap();
+    let add = |engine: &mut Engine, entry| engine.append(EntryRun::seal([&entry], &*seal())).unwrap();
     add(&mut engine, entry(1, 0));
     add(&mut engine, entry(3, 1));
     let committed = entry(2, 1).id;

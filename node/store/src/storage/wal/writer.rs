@@ -25,11 +25,11 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 
 use super::engine::{Engine, Synced};
-use super::image::Image;
-use super::record::Run;
+use super::image::MemoryLog;
+use super::record::EntryRun;
 use super::{Ballot, EntryId, LogEntry, WalError};
 use crate::storage::seal::PayloadSeal;
-use crate::storage::watermark::{Mark, Watermark};
+use crate::storage::watermark::{SyncedPosition, Watermark};
 
 /// How many queued jobs share one sync at most. Their bytes are bounded by the queue's permits.
 const JOBS_PER_SYNC_MAX: usize = 4096;
@@ -44,17 +44,17 @@ thread_local! {
 }
 
 /// Whether this thread is in a callback of the log.
-pub(super) fn calls_back() -> bool {
+pub(super) fn is_in_callback() -> bool {
     IN_CALLBACK.get()
 }
 
 /// The state that the callers' threads, the writer and the engine's thread share.
 pub(super) struct Shared {
-    pub(super) image: Mutex<Image>,
+    pub(super) image: Mutex<MemoryLog>,
     /// `None` once the log is closed.
     pub(super) engine: RwLock<Option<Engine>>,
     pub(super) seal: Arc<dyn PayloadSeal>,
-    pub(super) marker: WatermarkWriter,
+    pub(super) watermark_writer: WatermarkWriter,
     /// The number of jobs that are queued, being written or being synced. It is incremented only under the image's lock.
     pub(super) unfinished: AtomicUsize,
     /// The first failure. It is never cleared.
@@ -62,7 +62,7 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn image(&self) -> MutexGuard<'_, Image> {
+    pub(super) fn image(&self) -> MutexGuard<'_, MemoryLog> {
         // A panic under this lock is recorded as a failure of the writer, and readers get that error.
         self.image.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -93,7 +93,7 @@ impl Shared {
 
     /// Submits a job that is already in the image. A small append that cannot block is written on this thread if no other job is
     /// in progress; any other job is queued. `image` stays locked until no later job can overtake this one.
-    pub(super) fn take_in(self: &Arc<Self>, image: MutexGuard<'_, Image>, job: Job, queue: mpsc::Permit<'_, Job>) {
+    pub(super) fn submit(self: &Arc<Self>, image: MutexGuard<'_, MemoryLog>, job: Job, queue: mpsc::Permit<'_, Job>) {
         let is_alone = self.unfinished.fetch_add(1, Ordering::Relaxed) == 0;
         let entries = match &job {
             Job::Append { entries, .. } if is_alone => entries,
@@ -106,10 +106,12 @@ impl Shared {
         };
         let committed = image.state().committed;
         drop(image);
-        let written = committed
-            .map_or(Ok(false), |id| engine.commit(id))
-            .and_then(|_| engine.append(Run::seal(entries, &*self.seal)));
-        let mut group = Group::default();
+        let written = match committed {
+            Some(id) => engine.commit(id).map(drop),
+            None => Ok(()),
+        };
+        let written = written.and_then(|()| engine.append(EntryRun::seal(entries, &*self.seal)));
+        let mut group = SyncGroup::default();
         group.take(job);
         match written {
             Ok(()) => self.sync(engine, group, |_| ()),
@@ -121,11 +123,11 @@ impl Shared {
     fn sync(
         self: &Arc<Self>,
         engine: &mut Engine,
-        group: Group,
+        group: SyncGroup,
         then: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) {
         let state = engine.state();
-        let mark = Mark { last: state.last, purged: state.purged, vote: state.vote };
+        let mark = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
         let shared = Arc::clone(self);
         let synced = Synced::new(move |outcome| then(shared.finish(group, outcome.map(|()| mark).map_err(failed))));
         // If the flush cannot be submitted, dropping `synced` reports the error through its callback.
@@ -133,12 +135,12 @@ impl Shared {
     }
 
     /// Completes a group after its sync or a failure: updates the watermark and the image, and calls the callbacks.
-    fn finish(&self, group: Group, synced: Result<Mark, WalError>) -> Result<(), WalError> {
+    fn finish(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
         // After a failure, no later sync counts as a success, because earlier data may be lost.
         let outcome = self.check().and(synced).and_then(|mark| {
-            self.marker.note(mark);
+            self.watermark_writer.note(mark);
             if group.vote {
-                self.marker.write()?;
+                self.watermark_writer.write()?;
             }
             if let Some((epoch, end)) = group.appended {
                 self.image().synced(epoch, end);
@@ -173,9 +175,9 @@ impl Shared {
 type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
 /// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
-pub(super) struct Done(Option<Callback>);
+pub(super) struct Completion(Option<Callback>);
 
-impl Done {
+impl Completion {
     pub(super) fn new(callback: impl FnOnce(Result<(), WalError>) + Send + 'static) -> Self {
         Self(Some(Box::new(callback)))
     }
@@ -192,7 +194,7 @@ impl Done {
     }
 }
 
-impl Drop for Done {
+impl Drop for Completion {
     fn drop(&mut self) {
         if let Some(callback) = self.0.take() {
             callback(Err(WalError::Closed));
@@ -201,12 +203,12 @@ impl Drop for Done {
 }
 
 pub(super) enum Job {
-    Append { entries: Vec<LogEntry>, epoch: u64, permit: OwnedSemaphorePermit, done: Done },
-    Vote { ballot: Ballot, done: Done },
+    Append { entries: Vec<LogEntry>, epoch: u64, permit: OwnedSemaphorePermit, done: Completion },
+    Vote { ballot: Ballot, done: Completion },
     Truncate { keep: Option<EntryId> },
     Purge { upto: EntryId },
-    CloseFile { done: Done },
-    Close { done: Done },
+    CloseFile { done: Completion },
+    Close { done: Completion },
 }
 
 impl Job {
@@ -225,7 +227,7 @@ pub(super) struct WatermarkWriter {
 
 #[derive(Default)]
 struct Pending {
-    mark: Mark,
+    mark: SyncedPosition,
     dirty: bool,
     closing: bool,
 }
@@ -241,7 +243,7 @@ impl WatermarkWriter {
     }
 
     /// Records the log's synced position, which the watermark's thread will write soon.
-    fn note(&self, mark: Mark) {
+    fn note(&self, mark: SyncedPosition) {
         let mut pending = self.pending();
         if pending.mark != mark {
             pending.mark = mark;
@@ -330,7 +332,7 @@ impl Writer {
             let shared = Arc::clone(&shared);
             std::thread::Builder::new()
                 .name("raft-log-mark".to_owned())
-                .spawn(move || shared.marker.follow(mark_interval, &shared))?
+                .spawn(move || shared.watermark_writer.follow(mark_interval, &shared))?
         };
         let mut writer = Self { shared, jobs };
         std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || writer.run(follower))
@@ -343,11 +345,11 @@ impl Writer {
             None
         });
         self.jobs.close();
-        self.shared.marker.close();
+        self.shared.watermark_writer.close();
         if follower.join().is_err() {
             tracing::error!("the watermark's thread panicked");
         }
-        let closed = self.shared.check().and_then(|()| self.shared.marker.write());
+        let closed = self.shared.check().and_then(|()| self.shared.watermark_writer.write());
         if let Err(error) = &closed {
             self.shared.fail(error);
         }
@@ -363,7 +365,7 @@ impl Writer {
     }
 
     /// Processes jobs until the log is closed. Returns the callback of the `Close` job, if there was one.
-    fn serve(&mut self) -> Option<Done> {
+    fn serve(&mut self) -> Option<Completion> {
         loop {
             let mut batch = vec![self.jobs.blocking_recv()?];
             while batch.len() < JOBS_PER_SYNC_MAX {
@@ -377,7 +379,7 @@ impl Writer {
                 parts.try_for_each(|jobs| self.write(jobs))
             });
             let mut close = None;
-            let mut group = Group::default();
+            let mut group = SyncGroup::default();
             for job in batch {
                 close = group.take(job).or(close);
             }
@@ -398,7 +400,7 @@ impl Writer {
         match jobs {
             [Job::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
             [Job::Truncate { keep }] => {
-                self.shared.marker.lower(*keep)?;
+                self.shared.watermark_writer.lower(*keep)?;
                 self.shared.with_engine(|engine| engine.truncate_after(*keep))
             }
             [Job::Purge { upto }] => self.shared.with_engine(|engine| engine.purge(*upto)),
@@ -406,20 +408,22 @@ impl Writer {
             [Job::Close { .. }] => Ok(()),
             appends => {
                 let entries = appends.iter().filter_map(Job::entries).flatten();
-                let runs = Run::seal(entries, &*self.shared.seal);
+                let runs = EntryRun::seal(entries, &*self.shared.seal);
                 self.shared.with_engine(|engine| engine.append(runs))
             }
         }
     }
 
     /// Syncs once for the whole group, and waits for the result. Jobs that arrive meanwhile share the next sync.
-    fn sync(&self, group: Group) -> Result<(), WalError> {
+    fn sync(&self, group: SyncGroup) -> Result<(), WalError> {
         // The commit index is only a hint, so it joins this sync instead of causing a sync or a wake-up of its own.
         let committed = self.shared.image().state().committed;
-        let (told, outcome) = sync_channel(1);
+        let (sender, outcome) = sync_channel(1);
         self.shared.with_engine(|engine| {
-            committed.map_or(Ok(false), |id| engine.commit(id))?;
-            self.shared.sync(engine, group, move |outcome| drop(told.send(outcome)));
+            if let Some(id) = committed {
+                engine.commit(id)?;
+            }
+            self.shared.sync(engine, group, move |outcome| drop(sender.send(outcome)));
             Ok(())
         })?;
         outcome.recv().unwrap_or(Err(WalError::Closed))
@@ -428,17 +432,17 @@ impl Writer {
 
 /// Jobs that share a sync.
 #[derive(Default)]
-struct Group {
+struct SyncGroup {
     jobs: usize,
-    waiting: Vec<(Done, Option<OwnedSemaphorePermit>)>,
+    waiting: Vec<(Completion, Option<OwnedSemaphorePermit>)>,
     vote: bool,
     /// The epoch of the last append and the index after it. `None` if the log was truncated since.
     appended: Option<(u64, u64)>,
 }
 
-impl Group {
+impl SyncGroup {
     /// Adds a written job to the group. For a `Close` job, returns its callback instead.
-    fn take(&mut self, job: Job) -> Option<Done> {
+    fn take(&mut self, job: Job) -> Option<Completion> {
         // A `Close` job is not counted in `unfinished`, because no write waits for it.
         self.jobs += usize::from(!matches!(job, Job::Close { .. }));
         match job {

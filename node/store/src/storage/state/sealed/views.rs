@@ -1,6 +1,6 @@
 //! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
 
-use super::{Live, SealedState};
+use super::{LiveState, SealedState};
 use crate::storage::state::history::is_history;
 use crate::storage::state::rows::{self, view_fault};
 use plantao_domain::view::{Order, Row, range_over};
@@ -23,7 +23,7 @@ pub(super) struct CheckedView<'a> {
     pub(super) store: &'a SealedState,
     /// The caller's lock on `live`, if any. Otherwise each read locks `live` and releases it before waiting for the check, so
     /// applies continue.
-    pub(super) held: Option<&'a Live>,
+    pub(super) held: Option<&'a LiveState>,
 }
 
 impl CheckedView<'_> {
@@ -58,7 +58,7 @@ impl View for CheckedView<'_> {
 /// The rows at one index, for as long as `live` is held. It serves recently read rows from memory, and a fault poisons
 /// the store.
 struct GuardedView<'a> {
-    live: &'a Live,
+    live: &'a LiveState,
     store: &'a SealedState,
 }
 
@@ -66,11 +66,11 @@ impl View for GuardedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         let Self { live, store } = *self;
         store.poison.check().map_err(view_fault)?;
-        if let Some(known) = store.known(live, key) {
+        if let Some(known) = store.value_in_memory(live, key) {
             return Ok(known);
         }
-        let value = may_block(|| rows::get(live.cell.engine(), &*store.seal, key));
-        let value = store.poison.note(value).map_err(view_fault)?;
+        let value = may_block(|| rows::get(live.instance.engine(), &*store.seal, key));
+        let value = store.poison.poison_if_fatal(value).map_err(view_fault)?;
         store.cache.note(key, value.as_deref());
         Ok(value)
     }
@@ -80,8 +80,8 @@ impl View for GuardedView<'_> {
         store.poison.check().map_err(view_fault)?;
         let read = |range: Range<&[u8]>, order, limit| {
             let bounds = (range.start, range.end);
-            range_over(&live.waiting.covering(&range), range, order, limit, |limit| {
-                may_block(|| rows::range(live.cell.engine(), &*store.seal, bounds, order, limit, usize::MAX))
+            range_over(&live.write_buffer.covering(&range), range, order, limit, |limit| {
+                may_block(|| rows::range(live.instance.engine(), &*store.seal, bounds, order, limit, usize::MAX))
             })
         };
         let load = |window: Range<&[u8]>, limit| read(window, Order::Ascending, limit);
@@ -89,6 +89,6 @@ impl View for GuardedView<'_> {
             Some(rows) => rows,
             None => read(from..to, order, limit),
         };
-        store.poison.note(rows).map_err(view_fault)
+        store.poison.poison_if_fatal(rows).map_err(view_fault)
     }
 }

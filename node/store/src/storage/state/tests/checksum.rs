@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::storage::keyspaces::CHECKSUM;
-use crate::storage::rebuild::Distrust;
+use crate::storage::rebuild::RebuildReason;
 use crate::storage::row_seal::{OpenError as SealError, RowSeal};
 use crate::storage::state::fill::engines;
 use crate::storage::state::sealed::FrozenRows;
@@ -77,7 +77,8 @@ fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(52));
         let place = Place::new(root.path(), engine);
         work(&*place.open().0, &mut random);
-        let raw = super::super::fill::Cell::open(&engines(), engine, place.generation(), &*place.seal).unwrap();
+        let raw =
+            super::super::fill::EngineInstance::open(&engines(), engine, place.generation(), &*place.seal).unwrap();
         raw.engine().write(vec![(CHECKSUM.to_vec(), None)]).unwrap();
         raw.engine().sync().unwrap();
         drop(raw);
@@ -101,5 +102,5 @@ fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     }
     assert!(place.snapshots().build(&mut *store.freeze().unwrap()).is_err());
     drop(store);
-    assert_eq!(place.open().1, Start::Rebuilt { reason: Distrust::Marked, from: None });
+    assert_eq!(place.open().1, Start::Rebuilt { reason: RebuildReason::Marked, from: None });
 }

@@ -1,7 +1,7 @@
 //! Tests engines that fail, panic or lose rows, and directories that are missing, foreign or mixed from several copies.
 
 use super::*;
-use crate::storage::rebuild::Distrust;
+use crate::storage::rebuild::RebuildReason;
 use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
 use crate::storage::state::{Error, fill};
 use plantao_domain::view::Order;
@@ -35,7 +35,7 @@ impl RawView for Faulty {
 
 impl Engine for Faulty {
     /// Turns the write buffer off, so that an injected fault hits the apply that made the write.
-    fn waiting_bytes(&self) -> usize {
+    fn write_buffer_bytes_max(&self) -> usize {
         0
     }
 
@@ -134,7 +134,7 @@ fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node()
         drop(store);
 
         let (store, start) = place.open();
-        let Start::Rebuilt { reason: Distrust::Marked, from: Some(from) } = start else { panic!("{start:?}") };
+        let Start::Rebuilt { reason: RebuildReason::Marked, from: Some(from) } = start else { panic!("{start:?}") };
         assert_eq!(from.index, 8);
         same(&*store, &snapshot, 8);
         // The log replays the rest.
@@ -145,7 +145,7 @@ fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node()
 
         faults.read_panics.store(true, Ordering::SeqCst);
         let opened = rebuild::open_with(&place.options, &place.snapshots(), open.clone()).unwrap();
-        let Start::Rebuilt { reason: Distrust::Panicked, from: Some(_) } = opened.start else { panic!() };
+        let Start::Rebuilt { reason: RebuildReason::Panicked, from: Some(_) } = opened.start else { panic!() };
         faults.read_panics.store(false, Ordering::SeqCst);
         same(&*opened.store, &snapshot, 8);
         let bad = |n: u8| place.options.dir.join(format!("bad-{n}"));
@@ -243,8 +243,9 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
             model.write(&changes);
             store.apply(batch(7, changes)).unwrap();
             drop(store);
-            let cell = fill::Cell::open(&fill::engines(), kind, place.generation(), &*place.seal).unwrap();
-            let engine = cell.engine();
+            let instance =
+                fill::EngineInstance::open(&fill::engines(), kind, place.generation(), &*place.seal).unwrap();
+            let engine = instance.engine();
             let mut raw = Vec::new();
             engine
                 .range(&[0x10], &[0xF0], Order::Ascending, &mut |key, value| {
@@ -253,7 +254,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
                 })
                 .unwrap();
             edit(engine, &raw);
-            drop(cell);
+            drop(instance);
             let (store, start) = place.open();
             assert!(matches!(start, Start::Rebuilt { from: None, .. }), "{kind:?}: {what}: {start:?}");
             assert_eq!(store.count(), 0);
@@ -281,7 +282,7 @@ fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
         std::fs::remove_dir_all(&generation).unwrap();
         copy_tree(&old, &generation);
         let start = place.open().1;
-        let reason = Distrust::BehindCheckpoint { checkpoint: Some(9), found: Some(5) };
+        let reason = RebuildReason::BehindCheckpoint { checkpoint: Some(9), found: Some(5) };
         assert_eq!(start, Start::Rebuilt { reason, from: None });
     }
 }
@@ -321,23 +322,23 @@ fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_conver
         fill_to(&*store, &mut model, 1, 9);
         place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         drop(store);
-        let rebuilt = |reason: Distrust| {
+        let rebuilt = |reason: RebuildReason| {
             let (store, start) = place.open();
             assert!(matches!(start, Start::Rebuilt { reason: found, from: Some(_) } if found == reason));
             same(&*store, &model, 9);
         };
         std::fs::remove_dir_all(place.generation()).unwrap();
-        rebuilt(Distrust::DirectoryMissing);
+        rebuilt(RebuildReason::DirectoryMissing);
         std::fs::write(place.options.dir.join("OPENING"), b"...").unwrap();
-        rebuilt(Distrust::NeverOpened { attempts: 3 });
+        rebuilt(RebuildReason::NeverOpened { attempts: 3 });
         std::fs::write(place.options.dir.join("OPENING"), b"..").unwrap();
         assert_eq!(place.open().1, Start::Verified);
         std::fs::remove_file(place.options.dir.join("CHECKPOINT")).unwrap();
-        rebuilt(Distrust::CheckpointMissing);
+        rebuilt(RebuildReason::CheckpointMissing);
         std::fs::write(place.options.dir.join("CHECKPOINT"), b"PLTCKPT1").unwrap();
-        rebuilt(Distrust::CheckpointDamaged);
+        rebuilt(RebuildReason::CheckpointDamaged);
         std::fs::remove_dir_all(&place.options.dir).unwrap();
-        rebuilt(Distrust::CheckpointMissing);
+        rebuilt(RebuildReason::CheckpointMissing);
         let moved = Place::new(dir.path(), other);
         let (store, start) = moved.open();
         assert_eq!(start, Start::Converted { from: kind });

@@ -1,8 +1,8 @@
 //! A start that defers the history check serves at once, and never reports a lost row as absent.
 
 use super::*;
-use crate::storage::rebuild::{Distrust, Found};
-use crate::storage::state::fill::{Cell, engines};
+use crate::storage::rebuild::{OpenedUnverified, RebuildReason};
+use crate::storage::state::fill::{EngineInstance, engines};
 use plantao_domain::view::Order;
 
 const HEAD: u8 = 0x50;
@@ -21,13 +21,14 @@ fn add_records(store: &dyn StateStore, batches: u64) {
 }
 
 fn lose(place: &Place, key: Vec<u8>) {
-    let raw = Cell::open(&engines(), place.options.engine, place.generation(), &*place.seal).unwrap();
+    let raw = EngineInstance::open(&engines(), place.options.engine, place.generation(), &*place.seal).unwrap();
     raw.engine().write(vec![(key, None)]).unwrap();
     raw.engine().sync().unwrap();
 }
 
 fn start_quickly(place: &Place) -> rebuild::Opened {
-    let Ok(Found::Unverified(mut found)) = rebuild::find(&place.options, &place.snapshots(), engines()) else {
+    let Ok(OpenedUnverified::Unverified(mut found)) = rebuild::find(&place.options, &place.snapshots(), engines())
+    else {
         panic!("there are no rows to verify");
     };
     found.defer_history();
@@ -72,7 +73,7 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
         assert_eq!(store.range(&[HEAD], &[VERSION], Order::Ascending, 1_000).unwrap().len(), 600);
         assert!(!succeeds(&*store), "use {nth}");
         drop(store);
-        assert_eq!(place.open().1, Start::Rebuilt { reason: Distrust::Marked, from: None });
+        assert_eq!(place.open().1, Start::Rebuilt { reason: RebuildReason::Marked, from: None });
     }
 }
 
@@ -82,5 +83,5 @@ fn the_start_itself_detects_a_lost_row_outside_the_history() {
     let place = Place::new(root.path(), EngineKind::Fjall);
     add_records(&*place.open().0, 3);
     lose(&place, key(HEAD, 150));
-    assert!(matches!(start_quickly(&place).start, Start::Rebuilt { reason: Distrust::Count { .. }, .. }));
+    assert!(matches!(start_quickly(&place).start, Start::Rebuilt { reason: RebuildReason::Count { .. }, .. }));
 }

@@ -201,8 +201,8 @@ impl Frozen for Lying {
         self.0.part(bytes_max)
     }
 
-    fn is_pressed(&self) -> bool {
-        self.0.is_pressed()
+    fn is_nearly_full(&self) -> bool {
+        self.0.is_nearly_full()
     }
 }
 
@@ -231,7 +231,7 @@ fn an_aborted_snapshot_leaves_no_file() {
     let (place, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
     let snapshots = place.snapshots();
-    snapshots.give_up();
+    snapshots.cancel_builds();
     assert!(matches!(snapshots.build(&mut *store.freeze().unwrap()), Err(Error::GivenUp)));
     assert_eq!(snapshots.current().unwrap().id(), first.id());
     assert_eq!(files_under(&dir.path().join("snapshots")).len(), 1);
@@ -269,7 +269,7 @@ fn a_snapshot_is_built_if_the_log_ends_before_the_state_or_starts_after_the_snap
         };
         let snapshots = place.snapshots();
         let made = |log: &WalState| {
-            let made = snapshots.reach_log(log, &*store).unwrap()?;
+            let made = snapshots.build_if_behind_log(log, &*store).unwrap()?;
             assert_eq!(made.id(), snapshots.current().unwrap().id());
             Some(made.meta().applied.unwrap().index)
         };

@@ -85,7 +85,7 @@ async fn a_truncation_is_not_mistaken_for_data_loss() {
 
     // Simulate a crash after the watermark was lowered and before the log was truncated. The log is then ahead.
     let mut watermark = Watermark::open(&DataDir::new(crashed.path()).watermark()).unwrap();
-    watermark.write(Mark { last: Some(entry(2, 4).id), ..watermark.mark() }).unwrap();
+    watermark.write(SyncedPosition { last: Some(entry(2, 4).id), ..watermark.mark() }).unwrap();
     assert_eq!(open(crashed.path()).unwrap().state().last, Some(entry(2, 9).id));
 }
 
@@ -127,7 +127,7 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     copy(&DataDir::new(directory.path()).log(), &DataDir::new(crashed.path()).log());
     assert!(matches!(
         open_with(crashed.path(), small()),
-        Err(OpenWalError::BehindWatermark { what: Promise::PurgedEntry, .. })
+        Err(OpenWalError::BehindWatermark { what: WatermarkClaim::PurgedEntry, .. })
     ));
 }
 

@@ -8,7 +8,7 @@ use crate::storage::fs::FsError;
 /// Flips each bit of a crashed log in turn. No flip may go unnoticed, even after the watermark, which was last written at a vote
 /// 60 entries earlier.
 #[test]
-fn no_flipped_bit_is_silent() {
+fn every_flipped_bit_in_the_log_is_detected() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let (alive, directory) = (fast_directory(), fast_directory());
     let options = WalOptions { watermark_interval: Duration::from_secs(3600), ..WalOptions::default() };
@@ -72,7 +72,7 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
 
 /// Flips one bit in each byte of a log with several files. A printed seed chooses the bits.
 #[test]
-fn no_flipped_bit_is_silent_in_a_log_of_several_files() {
+fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
     let seed = u64::from(std::process::id());
     println!("seed {seed}");
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -232,7 +232,7 @@ async fn a_rolled_back_log_is_refused() {
     // The watermark has the vote as soon as `save_vote` returns, without a close.
     wal.save_vote(ballot(4)).await.unwrap();
     let error = restore().unwrap_err();
-    assert!(matches!(error, OpenWalError::BehindWatermark { what: Promise::Vote, .. }), "{error:?}");
+    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkClaim::Vote, .. }), "{error:?}");
     assert!(error.to_string().contains("the vote was term 4, node 1, and is term 3, node 1"), "{error}");
     assert!(error.to_string().contains("under a fresh id"), "{error}");
 
@@ -242,5 +242,5 @@ async fn a_rolled_back_log_is_refused() {
     append(&wal, vec![entry(3, 10)]).await.unwrap();
     wal.close().await.unwrap();
     let error = restore().unwrap_err();
-    assert!(matches!(error, OpenWalError::BehindWatermark { what: Promise::LastEntry, .. }), "{error:?}");
+    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkClaim::LastEntry, .. }), "{error:?}");
 }
