@@ -155,6 +155,12 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     refused(&site, "centro", "plantao restart cofre --dry-run", 0, "Nothing is confirmed while cofre restarts");
 
     let replace = |machine| add(machine, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
+    refused(&site, "centro", &replace("jardins"), 2, "jardins has joined with this request");
+    let lost_address = site.address("jardins");
+    let asking = request(&mut site, "errado", "cofre", "--off-site").replace(&site.address("errado"), &lost_address);
+    site.run("errado", &asking);
+    let wrong_name = add("errado", "cofre", "--reason fogo --confirm cofre").replace(" add ", " replace ");
+    refused(&site, "centro", &wrong_name, 2, "comes from the address of jardins");
     let asking = request(&mut site, "outro", "jardins", "");
     site.run("outro", &asking);
     refused(&site, "centro", &replace("outro"), 2, "at the site “sul”");

@@ -59,6 +59,8 @@ install-answered =
     { $name } is node { $node }. Take { $file } to that server, and run this there by { $until }: plantaod join --answer FILE
     Then wait for the node, and let the cluster choose its voters: plantao member add { $name }{ $flags }
 install-name-is-taken = another server, or this one before it was wiped, has joined as { $name } (node { $node })
+install-request-is-used = { $name } has joined with this request, and does not answer now: if its server is lost, make a new request on the new one
+install-request-is-for-another = { $name } works, and the request comes from the address of { $silent }, which does not answer: make the request again with --name { $silent }, and replace that node
 install-site-is-inherited = { $name } is at the site “{ $site }”, but the request names none: make it again with --site
 install-needs-newer-node = { $name } runs plantaod { $version }, which admits a server only with a new invitation, and not with a request file
 install-not-a-join-file = { $file } has no whole block “{ $label }”: check that it is the right file, and copy it again

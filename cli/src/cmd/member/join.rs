@@ -269,6 +269,7 @@ async fn by_files(
     let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
     let country = args.country.or(files.applicant.country.parse().ok());
     let country = country.choose(&old.name, question(session), session).await?;
+    refuse_mistake(&files, old, members)?;
     if is_done {
         let admission = Admission { session, authority, name, place: Place::New { keyed: old.keyed }, country };
         return request::run(&admission, files, lifetime).await;
@@ -282,6 +283,21 @@ async fn by_files(
     request::run(&Admission { session, authority, name, place, country }, files, lifetime).await?;
     block(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
     keys.settle(session).await
+}
+
+/// Refuses the files with which a lost server once joined, and a request that was meant to replace another node.
+fn refuse_mistake(files: &Files, old: &NodeStanding, members: &GetMembersResponse) -> Result<(), Failure> {
+    let address = &files.applicant.peer_address;
+    let is_meant = |node: &&NodeStanding| node.member && node.peer_address == *address && !answers(members, node);
+    let why = if !answers(members, old) {
+        (old.voter && files.answered_node() == Some(old.node_id))
+            .then(|| text!("install-request-is-used", name = old.name))
+    } else {
+        let meant =
+            members.nodes.iter().find(is_meant).filter(|node| old.peer_address != *address && node.name != old.name);
+        meant.map(|meant| text!("install-request-is-for-another", name = old.name, silent = meant.name))
+    };
+    why.map_or(Ok(()), |why| Err(Failure::BadValue { field: "--request", why: why.to_string() }))
 }
 
 /// The certificates of a replaced server, for a command that ends before the new node starts. An old server that still works

@@ -237,7 +237,11 @@ fn advice(reader: &Reader<'_>, one: &Computer) -> Vec<String> {
         _ if one.failed_at_ms != 0 => {
             Some(say!(lang, "computer-do-read-log", name, time = time(reader, one.failed_at_ms)))
         }
-        _ if one.needs_script => Some(format!("■ {}", say!(lang, "todo-old-script", name).replace('\n', " → "))),
+        _ if one.needs_script => Some(format!(
+            "■ {} → {}",
+            say!(lang, "finding-old-script", name),
+            say!(lang, "finding-old-script.fix", name)
+        )),
         BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
             Some(say!(lang, "computer-do-look-at-links", name, size = waiting))
         }

@@ -1,5 +1,6 @@
 //! The tasks that follow from the rows: the routine, and what a rotation or an erasure has left to do.
 
+use super::convert::OPEN_QUESTIONS;
 use crate::door::{Door, Lack};
 use crate::monitoring::backups::Backup;
 use crate::monitoring::board::is_done_since;
@@ -18,8 +19,6 @@ use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_message::Phrase;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
-use plantao_proto::admin::v1::Warning;
-use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Lang;
 use plantao_text::protection::Facts;
 use plantao_text::todo::STICK;
@@ -82,10 +81,10 @@ kinds! {
 }
 
 /// For a cluster in which all nodes answer. A proof that one of them missed is from before its return.
-pub(super) fn of_proof(facts: &Facts, findings: &[Warning]) -> Option<Finding> {
+pub(super) fn of_proof<'a>(facts: &Facts, mut found_kinds: impl Iterator<Item = &'a str>) -> Option<Finding> {
     let fails =
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
-    let is_by_design = findings.iter().any(|one| [FEW_VOTERS.name, MEDIA_SHARED.name].contains(&one.case.as_str()));
+    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name].contains(&kind));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
     fails.then(|| Finding { severity, ..UNPROVED_COPIES.with([]) })
 }

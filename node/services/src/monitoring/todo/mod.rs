@@ -2,21 +2,21 @@
 //!
 //! ```text
 //! collect: every node's findings, joined      ─┐
-//! duties: this node's rows, the proof of 3-2-1 ─┴► list ─► plantao todo, Proteção, reminders, the monthly report, metrics
+//! duties: this node's rows, the proof of 3-2-1 ─┴► convert ─► plantao todo, Proteção, reminders, the monthly report, metrics
 //! ```
 
 mod access;
 pub(crate) mod changes;
 mod collect;
+mod convert;
 mod duties;
-mod list;
 mod metrics;
 mod table;
 
 pub use collect::Collector;
 pub(crate) use collect::{Answer, Heard};
+pub(crate) use convert::Item;
 pub(crate) use duties::has_drill_since;
-pub(crate) use list::Item;
 pub use table::table;
 
 use crate::monitoring::cached::Cached;
@@ -29,7 +29,6 @@ use crate::monitoring::protection::Protection;
 use plantao_domain::{Interval, NodeId};
 use plantao_node_data::proof;
 use plantao_node_data::requests::{Error, Requests};
-use plantao_proto::admin::v1::Warning;
 use plantao_text::Lang;
 use plantao_text::claims::{self, Claim};
 use plantao_text::protection::{Facts, Line, UNKNOWN, left_to_do};
@@ -104,10 +103,12 @@ impl Todo {
         };
         let mut facts = self.protection.facts(period, proof.as_deref())?;
         let mut findings = self.collector.join(&heard)?;
-        let mut duties = Vec::from_iter(is_complete.then(|| duties::of_proof(&facts, &findings)).flatten());
+        let mut duties = Vec::from_iter(
+            is_complete.then(|| duties::of_proof(&facts, findings.iter().map(|one| &*one.case))).flatten(),
+        );
         self.add_duties(lang, &facts, &mut duties)?;
         findings.extend(duties.iter().map(Finding::wire));
-        let items = list::of(lang, &Warning::without_symptoms(&findings), &self.requests)?;
+        let items = convert::items(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
         Ok(Report { items, claims: self.claims(&heard)?, facts, heard, proof })
     }

@@ -10,6 +10,8 @@ use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1::{TodoItem, Warning};
 use plantao_text::Lang;
 
+pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
+
 /// One entry of the list.
 pub(crate) struct Item {
     pub(crate) wire: TodoItem,
@@ -18,10 +20,10 @@ pub(crate) struct Item {
     pub(super) about: Vec<String>,
 }
 
-/// `findings` have the most urgent first.
-pub(super) fn of(lang: Lang, findings: &[Warning], requests: &Requests) -> Result<Vec<Item>, Error> {
+/// Returns the list without symptoms, and with the most urgent item first.
+pub(super) fn items(lang: Lang, findings: &[Warning], requests: &Requests) -> Result<Vec<Item>, Error> {
     let mut items: Vec<Item> = Vec::new();
-    for finding in findings {
+    for finding in &Warning::without_symptoms(findings) {
         let new = Item::new(lang, finding);
         match items.iter_mut().find(|known| (&known.wire.id, &known.wire.what) == (&new.wire.id, &new.wire.what)) {
             Some(known) => {
