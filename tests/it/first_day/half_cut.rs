@@ -50,7 +50,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
     );
     within("the way around the cut", cut.elapsed(), Duration::from_secs(15));
 
-    let said = site.until(OFFICE, "plantao status --check", 4, "⇄");
+    let said = site.until(OFFICE, "plantao status --check", 4, "PLT-2305");
     assert!(said.contains("o tráfego passa por cofre") && !said.contains("não responde"), "{said}");
     assert_eq!(site.json(OFFICE, "plantao status")["may_lose"], 0);
     site.until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");

@@ -269,8 +269,8 @@ fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
 }
 
 fn the_hub_is_named(site: &Site) {
-    let said = site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
-    assert!(said.contains("encaminhe a porta 7402"), "{said}");
+    site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
+    site.until(OFFICE, "plantao todo --all", 0, "encaminhe a porta 7402");
     let status = site.json(OFFICE, "plantao status");
     assert_eq!((&status["may_lose"], &status["hubs"]), (&json!(0), &json!(["cofre"])), "{status}");
     assert_eq!(site.json(OFFICE, "plantao member list")["may_lose"], 0);

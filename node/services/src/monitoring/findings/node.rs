@@ -77,7 +77,8 @@ kinds! {
     OUTBOX_UNREAD(): Fault(Today) => {
         code: code::OUTBOX_UNREAD, check: "D27 unreadable", mail: Sent, task: tasks::OUTBOX,
     };
-    OUTBOX_CLOSED(): Fault(Stopped) => {
+    // Work stops only if the node has lost its majority too, which `cluster::stoppage` judges.
+    OUTBOX_CLOSED(): Fault(Today) => {
         code: code::OUTBOX_CLOSED, check: "D27 stopped", claim: Some(Saves), mail: NotSent, task: tasks::OUTBOX_CLOSED,
     };
     MIRROR_FAILS(): Fault(Soon) => { code: code::MIRROR_FAILS, check: "D27 mirror", mail: Sent, task: tasks::OUTBOX };

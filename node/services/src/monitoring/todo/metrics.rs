@@ -14,8 +14,8 @@ use tokio::time::timeout;
 
 /// Several servers that scrape one node share a list this young.
 const AGE_MAX: Duration = Duration::from_secs(5);
-/// Well below Prometheus's own timeout. A list that takes longer is ready for the next scrape.
-const WAIT_MAX: Duration = Duration::from_secs(3);
+/// Below Prometheus's own timeout. A list that takes longer is ready for the next scrape.
+const WAIT_MAX: Duration = Duration::from_secs(7);
 
 impl Todo {
     /// Returns the metrics in Prometheus's text format.

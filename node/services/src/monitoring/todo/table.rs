@@ -46,7 +46,8 @@ mod tests {
     fn each_kind_has_a_name_of_its_own_and_its_sentences_in_both_languages() {
         assert_eq!(BTreeSet::from_iter(table().map(|kind| kind.name)).len(), table().count());
         for kind in table() {
-            let [what, remedy] = kind.sentences(&vec![Text::Literal("7".to_owned()); kind.values.len()]);
+            let sample = |name: &&str| Text::Literal(if *name == "key" { "closed" } else { "7" }.to_owned());
+            let [what, remedy] = kind.sentences(&Vec::from_iter(kind.values.iter().map(sample)));
             let needs_remedy = matches!(kind.severity, Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_));
             for lang in [Lang::PtBr, Lang::En] {
                 assert!(lang.translate(&what).is_some(), "{}", kind.name);
