@@ -166,7 +166,7 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
     let began = Instant::now();
     site.stop("cofre", Signal::KILL);
     let lost = site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
-    assert_eq!(lost.matches("systemctl status").count(), 2, "one line for each silent node: {lost}");
+    assert_eq!(lost.matches("PLT-2303").count(), 2, "one line for each silent node: {lost}");
     assert!(check(&site, (format!("{desk} unit list"), 5, "PLT-9023")).contains("--stale"));
     assert!(site.run(OFFICE, &format!("{desk} unit list --stale")).contains("centro"));
     site.start("cofre");
