@@ -19,7 +19,7 @@ start manaus
 eventually grep -q 'plantao upgrade finalize.*cofre\|cofre.*plantao upgrade finalize' "$DIR/centro.log" || fail 'the log does not name the silent member'
 says() { { as legado --lang en "${@:2}" || true; } | grep -q "$1" || fail "${*:2} does not say: $1"; }
 says 'WORK HAS STOPPED' status
-says 'does not serve the old format level' status
+says PLT-2108 status
 says PLT-2108 health
 says 'go back to the former version' upgrade status
 is_refused integration patient get maria || fail 'a program is served'
