@@ -30,35 +30,27 @@ pub(super) fn member_named<'a>(members: &'a GetMembersResponse, name: &str) -> O
 /// Finishes `member add` for a node that has joined earlier. A member that stays silent may have lost its disk, so it is no
 /// success.
 pub(super) async fn confirm_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
-    let (name, until) = (node.name.as_str(), Instant::now() + session.patience());
-    while !is_heard(node.node_id, session).await? {
-        if Instant::now() >= until {
-            let why = text!("install-member-is-silent", name, node = node.node_id).to_string();
-            return Err(Failure::Differs { why, remedy: text!("cli-node-name", name).to_string() });
-        }
-        sleep(ASK_EVERY).await;
-    }
+    let name = node.name.as_str();
+    let Some(caught_up) = try_catching_up(node.node_id, name, session.patience(), session).await? else {
+        let why = text!("install-member-is-silent", name, node = node.node_id).to_string();
+        return Err(Failure::Differs { why, remedy: text!("cli-node-name", name).to_string() });
+    };
     // A learner that an operator or the leader has demoted stays one.
-    let (members, has_promoted) = settle(node.node_id, name, |learner| learner.decided_ms == 0, session).await?;
+    let (members, has_promoted) =
+        choose_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
     session.out.remark(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
 }
 
-async fn is_heard(id: u64, session: &Session) -> Result<bool, Failure> {
-    let (_, members) = leader(&session.admin()?.0).await?;
-    Ok(members.nodes.iter().any(|node| node.node_id == id && answers(&members, node)))
-}
-
-/// Waits until the node has caught up, then promotes `eligible` learners until the cluster has the right number of voters. Also
-/// returns whether it promoted any.
-pub(super) async fn settle(
+/// Promotes `eligible` learners until the cluster has the right number of voters. Also returns whether it promoted any.
+pub(super) async fn choose_voters(
     id: u64,
     name: &str,
+    (leader, members): (AdminNode, GetMembersResponse),
     eligible: fn(&NodeStanding) -> bool,
     session: &Session,
 ) -> Result<(GetMembersResponse, bool), Failure> {
-    let (leader, members) = caught_up(id, name, session).await?;
     let lacking = voters_among(machines(&members).count()).saturating_sub(decided_voters(&members));
     let is_ready =
         |node: &&NodeStanding| node.standing() == Standing::Learner && answers(&members, node) && eligible(node);
@@ -72,27 +64,45 @@ pub(super) async fn settle(
     Ok((caught_up(id, name, session).await?.1, true))
 }
 
-/// Waits until the node has caught up. Copying may take hours, so the wait times out only if the node is silent.
+/// Waits until a new node has caught up, and returns the leader with its list of members.
 pub(super) async fn caught_up(
     id: u64,
     name: &str,
     session: &Session,
 ) -> Result<(AdminNode, GetMembersResponse), Failure> {
-    let (mut heard, mut told, lang) = (Instant::now(), Instant::now(), session.out.lang);
-    while heard.elapsed() < SILENCE_MAX {
+    try_catching_up(id, name, SILENCE_MAX, session).await?.ok_or_else(|| silent(id))
+}
+
+/// Copying may take hours, so the wait ends with `None` only once the leader has missed the node for `silence_max`.
+async fn try_catching_up(
+    id: u64,
+    name: &str,
+    silence_max: Duration,
+    session: &Session,
+) -> Result<Option<(AdminNode, GetMembersResponse)>, Failure> {
+    let (mut heard_at, mut reported_at, lang) = (Instant::now(), Instant::now(), session.out.lang);
+    loop {
         sleep(ASK_EVERY).await;
         context::follow_members(&session.global).await;
-        let Ok((leader, members)) = leader(&session.admin()?.0).await else { continue };
+        let (leader, members) = match leader(&session.admin()?.0).await {
+            Ok(answer) => answer,
+            Err(_) if heard_at.elapsed() < SILENCE_MAX => continue,
+            Err(failure) => return Err(failure),
+        };
         let node = machines(&members).find(|node| node.node_id == id && answers(&members, node));
         let lag = node.and_then(|node| node.lag_entries);
         let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
         if node.is_some_and(super::view::is_up_to_date) && !is_busy {
             context::follow_members(&session.global).await;
-            return Ok((leader, members));
+            return Ok(Some((leader, members)));
         }
-        heard = if node.is_some() { Instant::now() } else { heard };
-        if told.elapsed() >= PROGRESS_EVERY {
-            told = Instant::now();
+        if node.is_some() {
+            heard_at = Instant::now();
+        } else if heard_at.elapsed() >= silence_max {
+            return Ok(None);
+        }
+        if reported_at.elapsed() >= PROGRESS_EVERY {
+            reported_at = Instant::now();
             let line = lag.map_or_else(
                 || say!(lang, "install-waiting-for-start", name),
                 |lag| say!(lang, "install-catching-up", name, entries = lag),
@@ -100,7 +110,6 @@ pub(super) async fn caught_up(
             session.out.remark(&line);
         }
     }
-    Err(silent(id))
 }
 
 /// Says what the cluster has now, and which step comes next.

@@ -84,7 +84,10 @@ pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Du
     let joining = async {
         let node = inviting.welcome(lifetime).await?;
         Ok::<_, Failure>(match place {
-            Place::New { .. } => growth::settle(node, name.as_str(), |_| true, session).await?.0,
+            Place::New { .. } => {
+                let caught_up = growth::caught_up(node, name.as_str(), session).await?;
+                growth::choose_voters(node, name.as_str(), caught_up, |_| true, session).await?.0
+            }
             Place::Of { .. } => growth::caught_up(node, name.as_str(), session).await?.1,
         })
     };
