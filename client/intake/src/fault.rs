@@ -223,6 +223,8 @@ pub enum Fault {
     Garbled,
     #[error("{}", Phrase("code-FORMATTED_TEXT"))]
     FormattedText,
+    #[error("{}", Phrase("code-UNQUOTED_BREAK"))]
+    UnquotedBreak,
 }
 
 impl Fault {
@@ -363,6 +365,7 @@ impl Fault {
             Self::WithdrawnHere => code::WITHDRAWN_HERE,
             Self::Garbled => code::GARBLED,
             Self::FormattedText => code::FORMATTED_TEXT,
+            Self::UnquotedBreak => code::UNQUOTED_BREAK,
             Self::Denied => code::MAY_NOT_WRITE,
         }
     }

@@ -178,6 +178,11 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_sharp_s_of_ms_dos_is_no_accent() {
+        assert_eq!(line_of(&dos("Ana Weiß")), Some(1));
+    }
+
+    #[test]
     fn a_macintosh_comparison_is_no_exponent() {
         assert_eq!(["Dor ≥ 7", "Carga ≤ 5"].map(|text| line_of(&macintosh(text))), [Some(1); 2]);
     }
@@ -186,7 +191,7 @@ pub(crate) mod tests {
     fn signs_and_foreign_names_of_a_windows_text_are_not_garbled() {
         let texts = "D’Avila,d’agua,“ok”,dor – leve,dor — leve,dor…,50 µg,50\u{a0}mg,Ana\u{a0}Lima,10 €,2 ± 1,5 m²,Müller,Muñoz,Søren,\
                      época,ética,êxito,Eloá,Iñaki,Zoë Lefèvre,Kjær,Lasègue,Sjögren,SJÖGREN,Behçet,Žofia,Ø 3 cm,§ 2,GONçALVES,JosÉ,\
-                     Michèle,Weiß,ENDEREÇO,JOãO,“AMANHÃ”,“MAÇÃ”,Botox® não,Botox™ não";
+                     Michèle,Weiß,Ötzi Özdemir,ENDEREÇO,JOãO,“AMANHÃ”,“MAÇÃ”,Botox® não,Botox™ não";
         for text in texts.split(',') {
             let bytes = windows(&format!("1;{text}\n"));
             assert_eq!((line_of(&bytes), crate::text::decode(&bytes)), (None, format!("1;{text}\n")), "{text}");

@@ -1358,7 +1358,7 @@ code-NO_REPLAY = plantaod, which replays the copy, cannot be run
 
 code-NOT_BACK = the maintenance has ended, but the node is not back in service
     .fix = see what it lacks: plantao status; or repeat the command, which only waits again
-    .why = within the time of `--wait`, the node did not answer, catch up and count as a spare. The cluster reports its absence again.
+    .why = within the time of `--wait`, the node did not answer, catch up and count as a spare, or its web app did not start. The cluster reports its absence again.
 
 code-MEMBERS_UNDER_WAY = the membership change is accepted and still under way
     .fix = follow its steps: plantao member diff; or repeat the command, which only waits again
@@ -1994,6 +1994,10 @@ code-UNKNOWN_ZONE = the event's time zone is not known, and the calendar does no
 code-GARBLED = the accents would be garbled, as "João" becomes "JoÆo", so nothing of this file is imported
     .fix = open the original spreadsheet and save it as CSV UTF-8, or export the file again as UTF-8; if the file's own name is garbled, unpack the ZIP archive, correct the names and import the folder
     .why = the file was saved as CSV (MS-DOS) or CSV (Macintosh), or mixes encodings. Saving a copy whose accents already look wrong does not repair them.
+
+code-UNQUOTED_BREAK = a text goes on in the next line without quotes
+    .fix = put the whole text in double quotes, or export the table again with quotes around texts
+    .why = in CSV, a line end outside quotes ends the row, so the note would enter the chart without its end.
 
 code-FORMATTED_TEXT = this text would say something else without its formatting
     .fix = replace that cell of the original file with the text that a person reads, and import the file again

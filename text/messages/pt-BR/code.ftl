@@ -1360,7 +1360,7 @@ code-NO_REPLAY = não foi possível executar o plantaod, que reconstrói os dado
 
 code-NOT_BACK = a manutenção terminou, mas o nó não voltou a funcionar
     .fix = veja o que falta: plantao status; ou repita o comando, que só volta a esperar
-    .why = dentro do prazo de `--wait`, o nó não respondeu, não ficou em dia ou não voltou a contar como reserva. O cluster volta a avisar da ausência dele.
+    .why = dentro do prazo de `--wait`, o nó não respondeu, não ficou em dia ou não voltou a contar como reserva, ou o sistema web dele não iniciou. O cluster volta a avisar da ausência dele.
 
 code-MEMBERS_UNDER_WAY = a mudança de membros foi aceita e continua em andamento
     .fix = acompanhe os passos: plantao member diff; ou repita o comando, que só volta a esperar
@@ -2035,6 +2035,10 @@ code-UNKNOWN_ZONE = o fuso horário do evento não é conhecido, e o calendário
 code-GARBLED = os acentos ficariam trocados ("João" viraria "JoÆo"), por isso nada deste arquivo é importado
     .fix = abra a planilha original e salve como CSV UTF-8, ou exporte o arquivo de novo em UTF-8; se o erro está no nome do arquivo, extraia o ZIP, corrija os nomes e importe a pasta
     .why = o arquivo foi salvo como CSV (MS-DOS) ou CSV (Macintosh), ou mistura codificações. Salvar de novo uma cópia em que os acentos já aparecem errados não os corrige.
+
+code-UNQUOTED_BREAK = um texto continua na linha seguinte, sem aspas
+    .fix = ponha o texto inteiro entre aspas, ou exporte a tabela de novo com os textos entre aspas
+    .why = no CSV, uma quebra de linha fora das aspas encerra a linha da tabela, e a evolução entraria no prontuário sem o final.
 
 code-FORMATTED_TEXT = sem a formatação, este texto diria outra coisa
     .fix = troque essa célula do arquivo original pelo texto que uma pessoa lê, e importe o arquivo de novo

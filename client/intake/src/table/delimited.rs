@@ -212,6 +212,8 @@ struct Records<'a> {
     splitter: csv::Reader<VecDeque<u8>>,
     values: csv::ByteRecord,
     reread_bytes: usize,
+    /// The number of values of the last row, if the last of them has no quotes and so may go on in the next line.
+    open_values: Option<usize>,
 }
 
 impl<'a> Records<'a> {
@@ -236,7 +238,7 @@ impl<'a> Records<'a> {
         let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
         let mut values = csv::ByteRecord::new();
         splitter.read_byte_record(&mut values)?;
-        Ok(Self { lines, dialect, splitter, values, reread_bytes: 0 })
+        Ok(Self { lines, dialect, splitter, values, reread_bytes: 0, open_values: None })
     }
 
     fn next_row(&mut self) -> io::Result<Option<Row>> {
@@ -257,7 +259,8 @@ impl<'a> Records<'a> {
         let is_piece = first.is_doubtful && scan.values < self.dialect.width;
         if scan.is_whole() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
-            return Ok(Some(Row { line: first.number, is_unterminated, ..self.split(scan)? }));
+            let may_continue = self.follow_open_value(&first, &scan);
+            return Ok(Some(Row { line: first.number, is_unterminated, may_continue, ..self.split(scan)? }));
         }
         // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
         let fault = scan.is_whole().then_some(Fault::OpenQuote);
@@ -265,6 +268,19 @@ impl<'a> Records<'a> {
         let doubtful = |line: Line| Line { is_doubtful: true, fault: line.fault.or(fault), ..line };
         self.lines.put_back(further.into_iter().map(doubtful));
         Ok(Some(self.refused(&first, Fault::OpenQuote)))
+    }
+
+    /// Returns whether a record may continue the last row: it is prose, or it has just the values that the last row lacks.
+    fn follow_open_value(&mut self, first: &Line, scan: &Scan) -> bool {
+        if scan.record.is_empty() {
+            return false;
+        }
+        let width = self.dialect.width;
+        let is_prose = scan.values < width && self.dialect.count_values(&first.bytes) == 1;
+        let joined = self.open_values.map(|open| if is_prose { open } else { open + scan.values - 1 });
+        let joined = joined.filter(|joined| is_prose || (scan.values < width && *joined == width));
+        self.open_values = (scan.state == State::Plain).then(|| joined.unwrap_or(scan.values));
+        joined.is_some()
     }
 
     /// Whether a record of several lines is more likely several rows, with two stray quotes.

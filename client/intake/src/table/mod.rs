@@ -20,6 +20,7 @@ mod fields;
 mod files;
 mod header;
 mod kind;
+mod markup;
 mod numbering;
 mod packed;
 mod people;
@@ -188,6 +189,8 @@ impl Table {
         let width = self.headings.iter().rposition(|heading| !heading.title.is_empty()).map_or(0, |last| last + 1);
         // `None` before the first row.
         let mut are_rows_full = None;
+        // A row waits for the next one, which may be the rest of its text.
+        let mut waiting = None::<Row>;
         rows.each(&mut |mut row| {
             if row.line <= self.header_line
                 || row.is_empty()
@@ -213,8 +216,21 @@ impl Table {
                 }
             }
             are_rows_full = Some(is_full && are_rows_full != Some(false));
-            visit(row)
-        })
+            if let Some(last) = waiting.as_mut().filter(|last| row.may_continue && self.ends_in_text(last)) {
+                (last.fault, row.fault) = (last.fault.or(Some(Fault::UnquotedBreak)), Some(Fault::UnquotedBreak));
+            }
+            let flow = waiting.replace(row).map_or(ControlFlow::Continue(()), &mut *visit);
+            waiting.take_if(|_| flow.is_break());
+            flow
+        })?;
+        let _ = waiting.map(visit);
+        Ok(())
+    }
+
+    /// Whether a row of a table of records ends within its clinical text.
+    fn ends_in_text(&self, row: &Row) -> bool {
+        let last = self.headings.get(row.cells.len().saturating_sub(1)).and_then(Heading::meaning);
+        self.kind == TableKind::Records && (last == Some(Meaning::Text) || row.fault == Some(Fault::UnquotedBreak))
     }
 
     /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.

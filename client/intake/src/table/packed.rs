@@ -1,15 +1,23 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
-use super::{entities, rtf};
+use super::{entities, markup, rtf};
 use crate::fault::Fault;
 use crate::garbled;
 use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
-const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
-/// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
-const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
+/// Keeps the values of a table in their columns, also beside an empty cell.
+pub(super) const CELL_BORDER: &str = " | ";
+/// Stands where a note had an embedded picture, so that its reader knows.
+pub(super) const PICTURE: &str = "[imagem não importada]";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reading {
+    /// The [first reading](crate::Record::first_reading), which must never change.
+    First,
+    Full,
+}
 
 fn unpack(cell: &str) -> Option<Value> {
     let json = cell
@@ -41,8 +49,11 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<Plain, Fault>
         return Err(Fault::FormattedText);
     }
     let plain = rtf::text(cell).unwrap_or_else(|| {
-        let text = unpack(cell).map_or_else(|| without_html(cell), |value| describe(&value, images));
-        Ok(Plain { first_reading: text.clone(), text })
+        let packed = unpack(cell);
+        let read = |reading, images: &mut Vec<String>| {
+            packed.as_ref().map_or_else(|| markup::text(cell, reading), |value| describe(value, reading, images))
+        };
+        Ok(Plain { text: read(Reading::Full, images), first_reading: read(Reading::First, &mut Vec::new()) })
     })?;
     if garbled::has_garbled_escapes(cell, &entities::decode_all(&plain.text)) {
         Err(Fault::FormattedText)
@@ -67,30 +78,36 @@ pub(super) fn chooses_symbols(tag: &str) -> bool {
     tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
 }
 
+/// Ends a cell of the row that begins at `row_start`.
+pub(super) fn add_cell_border(plain: &mut String, row_start: usize) {
+    plain.truncate(plain.trim_end().len().max(row_start));
+    *plain += CELL_BORDER;
+}
+
 /// Whether `raised` text would join the number `before` it, as 10³ would become 103.
 pub(super) fn is_exponent(before: &str, raised: &str) -> bool {
     before.ends_with(|it: char| it.is_ascii_digit()) && raised.starts_with(|it: char| it.is_ascii_digit() || it == '-')
 }
 
 /// The recursion is bounded, because the JSON parser limits the depth.
-fn describe(value: &Value, images: &mut Vec<String>) -> String {
+fn describe(value: &Value, reading: Reading, images: &mut Vec<String>) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => without_html(text),
-        Value::Array(all) => lines(all.iter().map(|one| describe(one, images))),
-        Value::Object(block) => describe_block(block, images),
+        Value::String(text) => markup::text(text, reading),
+        Value::Array(all) => lines(all.iter().map(|one| describe(one, reading, images))),
+        Value::Object(block) => describe_block(block, reading, images),
         other => other.to_string(),
     }
 }
 
-fn describe_block(block: &Map<String, Value>, images: &mut Vec<String>) -> String {
+fn describe_block(block: &Map<String, Value>, reading: Reading, images: &mut Vec<String>) -> String {
     let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
     let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
     let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();
     fields.sort_by_key(|(key, _)| (*key != "value", *key));
     lines(fields.into_iter().map(|(key, value)| {
         images.extend(value.as_str().filter(|path| key == "image" && !path.is_empty()).map(str::to_owned));
-        let text = describe(value, images);
+        let text = describe(value, reading, images);
         match (key.as_str(), name) {
             _ if text.is_empty() => text,
             ("value", Some(name)) => format!("{}: {text}", name.trim_end_matches([':', ' '])),
@@ -101,26 +118,6 @@ fn describe_block(block: &Map<String, Value>, images: &mut Vec<String>) -> Strin
     }))
 }
 
-fn lines(parts: impl Iterator<Item = String>) -> String {
+pub(super) fn lines(parts: impl Iterator<Item = String>) -> String {
     parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
-}
-
-fn without_html(text: &str) -> String {
-    if !["</", "<br", "<BR", "<p>"].iter().any(|mark| text.contains(mark)) {
-        return text.to_owned();
-    }
-    let mut pieces = text.split('<');
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let (tag, rest) = piece.split_once('>').unwrap_or_default();
-        let name = tag.trim_start_matches('/').split([' ', '/']).next().unwrap_or_default();
-        let is_among = |names: &str| names.split(' ').any(|known| known.eq_ignore_ascii_case(name));
-        plain.extend(match piece {
-            _ if is_among(BREAKING_TAGS) => ["\n", rest],
-            _ if is_among("td th") => [" ", rest],
-            _ if is_among(SILENT_TAGS) => ["", rest],
-            _ => ["<", piece],
-        });
-    }
-    lines(entities::decode_basic(&plain).lines().map(|line| line.trim().to_owned()))
 }

@@ -47,6 +47,8 @@ pub(crate) struct Row {
     pub(super) fault: Option<Fault>,
     /// The file ends here, without a line end.
     pub(super) is_unterminated: bool,
+    /// The line looks like the rest of the value with which the row before it ends, and that value has no quotes.
+    pub(super) may_continue: bool,
     pub(super) marks: Marks,
 }
 

@@ -1,6 +1,6 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
-use super::packed::{Plain, is_exponent};
+use super::packed::{CELL_BORDER, PICTURE, Plain, Reading, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 use std::collections::BTreeSet;
@@ -9,9 +9,9 @@ use std::collections::BTreeSet;
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 /// The control words that the [first reading](crate::Record::first_reading) leaves out.
 #[rustfmt::skip]
-const SIGNS: [(&str, char); 14] = [
+const SIGNS: [(&str, char); 12] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
-    ("qmspace", ' '), ("nestcell", ' '), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
+    ("qmspace", ' '), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
 ];
 
 /// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
@@ -47,15 +47,15 @@ impl Fonts {
 /// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
 pub(super) fn text(cell: &str) -> Option<Result<Plain, Fault>> {
     let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
-    Some(read(body, &SIGNS).and_then(|(text, has_signs)| {
-        let first_reading = if has_signs { read(body, &[])?.0 } else { text.clone() };
+    Some(read(body, Reading::Full).and_then(|(text, differs)| {
+        let first_reading = if differs { read(body, Reading::First)?.0 } else { text.clone() };
         Ok(Plain { text, first_reading })
     }))
 }
 
-/// Returns the plain text, and whether one of `signs` is in it.
-fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault> {
-    let (mut plain, mut has_signs) = (String::new(), false);
+/// Returns the plain text, and whether it has something that the first reading leaves out.
+fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
+    let (mut plain, mut differs) = (String::new(), false);
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
@@ -76,10 +76,16 @@ fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault>
                 None
             }
             '\r' | '\n' => None,
+            // Delphi ends a text with this character.
+            '\0' if reading == Reading::Full => {
+                differs = true;
+                None
+            }
             '\\' => {
                 let (word, number) = control(&mut rest);
                 is_unicode = word == "u";
                 fonts.follow(word, number);
+                let is_shown = hidden_from.is_none_or(|from| word == "shppict" && from == depth);
                 hidden_from = hidden_from.or(TABLES.contains(&word).then_some(depth));
                 has_other_code_page |=
                     matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
@@ -96,12 +102,14 @@ fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault>
                 };
                 // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
                 let is_symbol = word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with("SYMBOL");
-                if is_symbol || (misleads && hidden_from.is_none()) {
+                if is_symbol || word == "shptxt" || (misleads && hidden_from.is_none()) {
                     return Err(Fault::FormattedText);
                 }
-                let sign = signs.iter().find(|(known, _)| *known == word).map(|(_, sign)| *sign);
-                has_signs |= sign.is_some();
-                sign.or_else(|| letter_of(word, number))
+                if reading == Reading::Full && is_shown && add_sign(&mut plain, word) {
+                    (differs, skips) = (true, false);
+                    continue;
+                }
+                letter_of(word, number)
             }
             other => Some(other),
         };
@@ -115,7 +123,25 @@ fn read(mut rest: &str, signs: &[(&str, char)]) -> Result<(String, bool), Fault>
         }
     }
     // An export may have cut a long note off.
-    if depth == 0 { Ok((plain.trim().to_owned(), has_signs)) } else { Err(Fault::FormattedText) }
+    if depth == 0 { Ok((plain.trim().to_owned(), differs)) } else { Err(Fault::FormattedText) }
+}
+
+/// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
+fn add_sign(plain: &mut String, word: &str) -> bool {
+    match word {
+        "cell" | "nestcell" => plain.push_str(CELL_BORDER),
+        "row" | "nestrow" => {
+            plain.truncate(plain.strip_suffix(CELL_BORDER).unwrap_or(plain).len());
+            plain.push('\n');
+        }
+        // Word writes a picture twice, the second time for older readers.
+        "pict" | "shppict" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
+        _ => match SIGNS.iter().find(|(known, _)| *known == word) {
+            Some((_, sign)) => plain.push(*sign),
+            None => return false,
+        },
+    }
+    true
 }
 
 /// Takes a control word with its number, or a control symbol.

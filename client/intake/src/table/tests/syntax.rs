@@ -28,6 +28,18 @@ fn an_open_quote_is_reported_and_swallows_no_row() {
 }
 
 #[test]
+fn a_note_with_an_unquoted_line_break_is_refused_whole() {
+    let refused = |text: &str| {
+        let lines = read(text).summary().into_iter().filter(|line| line.ends_with("UnquotedBreak"));
+        Vec::from_iter(lines.map(|line| line.split(' ').next().unwrap().to_owned())).join(" ")
+    };
+    let last = "Paciente,Data,Evolução\nAna,15/01/2025,Pode usar\n\nexceto dipirona, que evita\nBia,15/01/2025,Alta\n";
+    let inner = "Paciente;Evolução;Data\nAna;Pode usar\nexceto\ndipirona;15/01/2025\nBia;Alta;15/01/2025\n";
+    let quoted = "Paciente;Data;Evolução\nAna;15/01/2025;\"Alta\"\nBia\nCid;15/01/2025;Alta\nDan;15/01/2025\n";
+    assert_eq!([last, inner, quoted].map(refused), ["2 4", "2 3 4", ""]);
+}
+
+#[test]
 fn neither_a_quote_nor_a_line_grows_past_the_limit() {
     let long = "x".repeat(LINE_BYTES_MAX * 2 / 3);
     let text = format!("Nome;Telefone\nAna;\"{long}\n{long}\n{long}\"\nBia;{long}{long}\nCid;\n");

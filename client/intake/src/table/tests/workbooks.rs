@@ -81,6 +81,23 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
     for (cell, text, first_reading) in [
         ("<p>N&atilde;o: dose &ge; 5&#150;10 &frac12;</p>", "Não: dose ≥ 5–10 ½", "Não: dose &ge; 5\u{96}10 &frac12;"),
         ("Flex&atilde;o &quot;boa&quot;", "Flexão \"boa\"", "Flex&atilde;o &quot;boa&quot;"),
+        (
+            "<ol start=3><li><p>gelo</p><ul><li>à noite</ul></li><li>repouso</li></ol>",
+            "3. gelo\nà noite\n4. repouso",
+            "gelo\nà noite\nrepouso",
+        ),
+        (
+            "<table><tr><th>Lado</th><th>D</th><th>E</th></tr><tr><td>Dor</td>\n<td></td><td><b>7</b></td></tr></table>",
+            "Lado | D | E\nDor | | 7",
+            "Lado  D  E\nDor\n7",
+        ),
+        (
+            "<head><style>p{}</style></head><!-- a > b --><p>Alta<o:p></o:p><img src='data:AA'></p><!-- x",
+            "Alta[imagem não importada]\n<!-- x",
+            "<head><style>p{}</style></head><!-- a > b -->\nAlta<o:p></o:p><img src='data:AA'>\n<!-- x",
+        ),
+        (r"{\rtf1 Dor\cell\cell 7\cell\row Alta}", "Dor |  | 7\nAlta", "Dor  7 \nAlta"),
+        ("{\\rtf1 Ver {\\*\\shppict{\\pict 89}}{\\nonshppict{\\pict 01}}}\0", "Ver [imagem não importada]", "Ver \0"),
         ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
         (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
     ] {
@@ -113,6 +130,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}TENS 100 {\f1 m}s}",
         r"{\rtf1 Joelho{\footnote evitar carga}}",
+        r"{\rtf1 Joelho{\shp{\*\shpinst{\shptxt evitar carga}}}}",
         r"{\rtf1 Flex\'e3o do joe",
         r"{\rtf1\ansi Flex\'c6o do p\'82}",
         r"{\rtf1 Dose {\field{\*\fldinst SYMBOL 179 \\f Symbol}{\fldrslt}} 5}",
