@@ -4,8 +4,10 @@ use crate::failure::{Failure, chain};
 use crate::session::Session;
 use crate::{context, input};
 use clap::Args;
+use plantao_client::AdminNode;
 use plantao_client::pki::{self, Authority, IssuedRecord, Passphrase};
 use plantao_message::{Phrase, text};
+use plantao_proto::admin::v1::GetCertificateRequest;
 use plantao_text::say;
 use std::path::PathBuf;
 
@@ -52,6 +54,15 @@ impl AuthorityArgs {
         };
         Ok(Authority::open_with(&directory, Some(Passphrase::new(&typed)))?)
     }
+}
+
+/// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
+pub(crate) async fn refuse_untrusted(authority: &Authority, node: &AdminNode) -> Result<(), Failure> {
+    let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
+    if trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
+        return Ok(());
+    }
+    Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })
 }
 
 /// Starts a new certificate's lease, if it needs one. Open `network` before the new certificate replaces any file.

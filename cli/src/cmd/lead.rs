@@ -191,7 +191,8 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
         PolicyChange { change: Change::UndrainNodeId(node_id), say: text!("lead-node-returns", node), consent };
     wanted.confirm(session, &label)?;
     // The window ends after the wait, so that a server that is still starting causes no e-mail.
-    let is_back = wait_for(&cluster, Duration::from_secs(wait), |now| now.can_rely_on(node_id)).await;
+    let works = |now: &Status| now.can_rely_on(node_id) && now.is_reached(node_id);
+    let is_back = wait_for(&cluster, Duration::from_secs(wait), works).await;
     let (facts, changed) = wanted.send(&cluster).await?;
     if !is_back {
         let why = text!("lead-not-back", node, seconds = wait).to_string();

@@ -113,6 +113,11 @@ fn another_cluster_is_refused(site: &mut Site) {
     site.run("ensaio", &format!("{signing} ../ensaio.request"));
     refused(site, "jardins", &take("ensaio"), 1, "has not signed this answer");
     site.stop("ensaio", Signal::KILL);
+    let issuing =
+        "plantao pki issue --dir /media/ensaio --recovery-file ../ensaio/chave --out x --name erp --role integration";
+    for line in [issuing, &format!("{issuing} --days 30")] {
+        refused(site, "centro", line, 2, "is from before a restore");
+    }
 
     // The new server would trust a further root of its request, such as a retired one.
     changed.roots_pem += &fs::read_to_string(site.path("media/autoridade/ca.crt")).unwrap();
@@ -156,6 +161,8 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
 
     let replace = |machine| add(machine, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
     refused(&site, "centro", &replace("jardins"), 2, "jardins has joined with this request");
+    let with_new_answer = replace("jardins").replace("jardins.answer", "outra.answer");
+    refused(&site, "centro", &with_new_answer, 2, "has been answered for node 3");
     let lost_address = site.address("jardins");
     let asking = request(&mut site, "errado", "cofre", "--off-site").replace(&site.address("errado"), &lost_address);
     site.run("errado", &asking);

@@ -1,5 +1,5 @@
 cli-too-few-nodes = The 3-2-1 rule needs three nodes, one of them off-site → plantao member add --help
-cli-too-few-copies = New copies take some time → repeat in a few minutes; if it lasts, check the columns of media and off-site nodes, and see plantao todo
+cli-too-few-copies = New copies take some time → repeat in a few minutes; if it lasts, see plantao todo
 cli-still-trying = Still trying (PLT-{ $code }): { $what } → { $advice }
 cli-probable-duplicate = Warning: probably a duplicate of { $name }. If so: plantao patient merge { $new } --into { $known }
 cli-zone-of-new-unit = The unit uses the time of São Paulo. If it has another, run this before you book or import: plantao unit zone { $unit } ZONE
@@ -238,7 +238,7 @@ cli-cluster-not = its cluster is { $cluster }, not { $cluster2 }
 cli-server-removed = this server was removed, and the cluster will never unlock it again
 cli-server-not-locked = this server is not locked; if it was stolen: plantao member remove { $text } --now --reason furto
 cli-new-server-not-answer = the new server does not answer: read its log, or run plantao member remove { $node } --reason falhou
-cli-ca-belongs-to-another-cluster = this CA belongs to another cluster
+cli-ca-belongs-to-another-cluster = this CA belongs to another cluster, or is from before a restore or a change of the root certificate
 cli-needs-invite = it needs --invite or --with; after a token or a request file, run plantao member remove once the new node has joined
 cli-id-has-other-data = nothing was stored, because the id { $id } has other data, which stay as they are
 cli-node-name = to give this node another server, or if its disk was wiped: plantao member replace { $name } --invite --reason troca (in a script, --request and --answer take the place of --invite)

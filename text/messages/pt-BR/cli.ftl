@@ -1,5 +1,5 @@
 cli-too-few-nodes = A regra 3-2-1 precisa de três nós, um deles externo → plantao member add --help
-cli-too-few-copies = Cópias novas levam algum tempo → repita em alguns minutos; se continuar, confira as colunas de mídia e de nó externo, e veja plantao todo
+cli-too-few-copies = Cópias novas levam algum tempo → repita em alguns minutos; se continuar, veja plantao todo
 cli-still-trying = Ainda tentando (PLT-{ $code }): { $what } → { $advice }
 cli-probable-duplicate = Atenção: talvez seja a mesma pessoa que { $name }. Se for: plantao patient merge { $new } --into { $known }
 cli-zone-of-new-unit = A unidade usa o horário de São Paulo. Se o dela é outro, rode antes de agendar ou importar: plantao unit zone { $unit } FUSO
@@ -272,7 +272,7 @@ cli-cluster-not = o cluster dele é { $cluster }, e não { $cluster2 }
 cli-server-removed = este servidor foi removido, e o cluster nunca mais o desbloqueia
 cli-server-not-locked = este servidor não tem tranca; se foi furtado: plantao member remove { $text } --now --reason furto
 cli-new-server-not-answer = o servidor novo não responde: leia o log dele ou execute plantao member remove { $node } --reason falhou
-cli-ca-belongs-to-another-cluster = esta autoridade certificadora é de outro cluster
+cli-ca-belongs-to-another-cluster = esta autoridade certificadora é de outro cluster, ou anterior a uma restauração ou a uma troca do certificado raiz
 cli-needs-invite = ele exige --invite ou --with; depois de um token ou de um arquivo de pedido, execute plantao member remove quando o nó novo tiver entrado
 cli-id-has-other-data = nada foi gravado, porque o id { $id } tem outros dados, que foram mantidos
 cli-node-name = para dar outro servidor a este nó, ou se o disco dele foi apagado: plantao member replace { $name } --invite --reason troca (em um script, --request e --answer entram no lugar de --invite)

@@ -18,7 +18,7 @@ use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, Request, Terms};
-use plantao_message::{Phrase, code, text};
+use plantao_message::{code, text};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
 use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -51,15 +51,6 @@ impl Admission<'_> {
             Place::New { keyed } => *keyed,
             Place::Of { old, .. } => old.keyed,
         }
-    }
-
-    /// Fails unless `node` trusts the CA.
-    pub(super) async fn check_authority(&self, node: &AdminNode) -> Result<(), Failure> {
-        let trusted = node.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
-        if trusted.iter().any(|root| **root == *self.authority.root().as_bytes()) {
-            return Ok(());
-        }
-        Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })
     }
 
     /// Gets the server its node id, and returns that id with the cluster's part of the answer. The request goes to `host`, or

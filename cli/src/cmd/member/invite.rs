@@ -60,7 +60,7 @@ pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Du
         Some(_) => (leader.clone(), members.node_id),
         None => most_reachable_node(&cluster, &leader).await?,
     };
-    admission.check_authority(&host).await?;
+    crate::authority::refuse_untrusted(admission.authority, &host).await?;
     let address = machines(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
     let mut invitation = Invitation::new(name.clone(), address)?;

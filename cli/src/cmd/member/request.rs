@@ -1,10 +1,12 @@
 //! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
 //! The answer file also shows which key a node id belongs to. With it, a repeated command tells the same server from one that was
-//! wiped and asks again under the same name.
+//! wiped and asks again under the same name. The CA drive keeps each certificate that it has issued for a request, so that the
+//! request of a lost server cannot get a second node id.
 
 use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
+use crate::authority::refuse_untrusted;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
@@ -25,6 +27,8 @@ use std::time::{Duration, SystemTime};
 
 /// A request or an answer has a few KiB, and fifty members add less than 20.
 const FILE_BYTES_MAX: u64 = 256 << 10;
+/// The folder on the CA drive with the certificates of the answered requests.
+const ANSWERED: &str = "answered";
 
 #[derive(Debug, Args)]
 pub(super) struct FileArgs {
@@ -85,7 +89,7 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     let (Files { node, applicant, out, earlier, .. }, lang) = (files, session.out.lang);
     let (cluster, _) = session.admin()?;
     let (leader, members) = leader(&cluster).await?;
-    admission.check_authority(&leader).await?;
+    refuse_untrusted(authority, &leader).await?;
     let code = confirmation_code(
         [&applicant.request_pem, &applicant.page_request_pem],
         &applicant.peer_address,
@@ -107,9 +111,11 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
             && issued(&answer.certificate_pem).is_some_and(|record| record.identity == identity(member.node_id))
     });
     let has_started = earlier.as_ref().is_some_and(|(_, member)| member.voter || answers(&members, member));
+    let answered = authority.directory().join(ANSWERED);
     let (id, mut answer) = match earlier {
         Some((answer, member)) => (member.node_id, answer),
         None => {
+            refuse_answered(&answered, &applicant)?;
             let (applicant_sent, node) = (Some(applicant.clone()), node.encode_to_vec().into());
             let request = AcceptApplicantRequest { applicant: applicant_sent, node, ..Default::default() };
             let (id, mut answer) = admission.assign_id(request, None).await?;
@@ -127,7 +133,8 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
         let signed =
             authority.answer(&applicant.request_pem, &Request { identity: new_node, names: Vec::new(), terms }, now)?;
         (answer.new_node_certificate_pem, expiry) = (signed.certificate_pem, Some(signed.record.not_after));
-        write(&out, &answer).map_err(|source| Failure::WriteFile { path: out.clone(), source })?;
+        write(&out, &answer.to_text())?;
+        write(&answered.join(format!("{id}.crt")), &answer.certificate_pem)?;
     }
     let changed = admission.record(&applicant, id, &answer).await? | is_due;
 
@@ -167,11 +174,23 @@ fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Re
     differences.refuse_value("--request")
 }
 
-fn write(out: &Path, answer: &ApplyResponse) -> std::io::Result<()> {
-    let mut file = fs::File::create(draft_of(out))?;
-    file.write_all(answer.to_text().as_bytes())?;
-    file.sync_all()?;
-    fs::rename(draft_of(out), out)
+fn refuse_answered(folder: &Path, applicant: &Applicant) -> Result<(), Failure> {
+    let is_its = |file: &PathBuf| certifies(&fs::read(file).unwrap_or_default(), &applicant.request_pem);
+    let mut files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let Some(file) = files.find(is_its) else { return Ok(()) };
+    let why = text!("install-request-is-answered", node = file.file_prefix().unwrap_or_default().display());
+    Err(Failure::BadValue { field: "--request", why: why.to_string() })
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let durably = || {
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let mut file = fs::File::create(draft_of(path))?;
+        file.write_all(text.as_bytes())?;
+        file.sync_all()?;
+        fs::rename(draft_of(path), path)
+    };
+    durably().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
 }
 
 fn draft_of(out: &Path) -> PathBuf {

@@ -1,17 +1,17 @@
 //! `plantao pki issue`: a certificate for a node, a person or a program.
 
 use super::{issued_view, parse};
-use crate::authority::{AuthorityArgs, admit};
+use crate::authority::{AuthorityArgs, admit, refuse_untrusted};
 use crate::failure::Failure;
 use crate::input;
 use crate::options::role;
 use crate::repeat::Differences;
 use crate::session::Session;
 use clap::Args;
-use plantao_client::Cluster;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
 use plantao_client::pki::{Authority, IssuedRecord, Request, Terms};
 use plantao_client::transport::{CredentialsPaths, Marks};
+use plantao_client::{AdminNode, Cluster};
 use plantao_message::text;
 use plantao_text::say;
 use std::path::{Path, PathBuf};
@@ -61,6 +61,11 @@ struct SubjectArguments {
 pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failure> {
     let (authority, lang, now) = (args.authority.open(session)?, session.out.lang, SystemTime::now());
     let (request, file) = request(args, &authority)?;
+    let is_managed = authority.is_protected() || request.terms.marks.leased;
+    let leader = if is_managed { find_leader(&authority, session).await } else { None };
+    if let Some(leader) = &leader {
+        refuse_untrusted(&authority, leader).await?;
+    }
     let network = request.terms.marks.leased.then(|| session.admin()).transpose()?;
     let pem = args.request.as_ref().map(|path| input::file(path, REQUEST_BYTES_MAX)).transpose()?;
     let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
@@ -79,8 +84,11 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if let Some((network, _)) = network {
         admit(&network, leaf.record()).await?;
         session.out.remark(&say!(lang, "install-leased"));
-    } else if authority.is_protected() && args.whom.name.is_some() && !record(leaf.record(), session).await {
-        session.out.remark(&say!(lang, "install-not-recorded"));
+    } else if authority.is_protected() && args.whom.name.is_some() {
+        let is_recorded = leader.is_some() && record(leaf.record(), session).await;
+        if !is_recorded {
+            session.out.remark(&say!(lang, "install-not-recorded"));
+        }
     }
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.remark(&say!(lang, "install-without-host"));
@@ -90,6 +98,13 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
         session.advise(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
     }
     Ok(())
+}
+
+/// Returns the leader of the CA's cluster, if the context leads to that cluster and it answers in time.
+async fn find_leader(authority: &Authority, session: &Session) -> Option<AdminNode> {
+    let (cluster, _) = session.admin().ok()?;
+    let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.leader()).await.ok()??;
+    (status.cluster_name == authority.cluster().as_str()).then_some(leader)
 }
 
 /// `network` is given if the certificate needs a lease.

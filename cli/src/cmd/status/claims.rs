@@ -56,6 +56,12 @@ impl Status {
         self.claims.iter().map(json).collect()
     }
 
+    /// Whether a node's staff reach its web app, or nothing can show that, or it has none.
+    pub(crate) fn is_reached(&self, node_id: u64) -> bool {
+        let mut own = self.claims.iter().filter(|claim| claim.node_id == node_id);
+        own.all(|claim| claim.kind != say::Claim::Reached.name() || ["holds", "limit"].contains(&claim.standing()))
+    }
+
     pub(super) fn votes_late(&self, node_id: u64) -> bool {
         self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == "SLOW_DISK")
     }

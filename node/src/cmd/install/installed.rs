@@ -110,7 +110,7 @@ impl Machine<'_> {
             let (theirs, own) = (roots_in(&fs::read(roots)?)?, roots_in(&fs::read(&config.tls.roots)?)?);
             // During a change of the root certificate, the two files share only one root.
             if !theirs.iter().any(|root| own.contains(root)) {
-                found.push(text!("install-other-ca", file = roots.display()));
+                found.push(text!("install-ca-differs", file = roots.display()));
             }
         }
         Ok(found)
