@@ -1,7 +1,7 @@
 //! Joins the nodes' reports into the one list of findings. `status` and `doctor` do so in the CLI, and `todo` on a node.
 
 use crate::admin::v1::warning::Scope;
-use crate::admin::v1::{Urgency, Warning};
+use crate::admin::v1::{CheckVerdict, Urgency, Warning};
 use crate::public::v1;
 use plantao_message::Text;
 
@@ -28,6 +28,12 @@ impl Warning {
     #[must_use]
     pub fn stops_work(&self) -> bool {
         matches!(self.urgency(), Urgency::Stopped | Urgency::Unconfirmed)
+    }
+
+    /// Returns how `doctor` shows a finding that is neither a limit nor a passed check.
+    #[must_use]
+    pub fn verdict(&self) -> CheckVerdict {
+        if !self.is_task && self.urgency() <= Urgency::Today { CheckVerdict::Bad } else { CheckVerdict::Attention }
     }
 
     /// Joins reports, each with the id and the name of its node. `source` is the leader, or else the best-informed node.

@@ -219,7 +219,8 @@ fn the_page_of_checks_is_current() {
         let [en, pt] = languages.map(|lang| plantao_text::say!(lang, "health-subject-of", id));
         body += &format!("\n## {id}: {en} ({pt})\n{head}{rows}");
     }
-    body += &format!("\n## Findings without a check\n{head}{others}");
+    body += "\n## Findings without a check\n\n`doctor` lists the faults among these under D40, with their kind as the case.\n";
+    body += &format!("{head}{others}");
     assert_page("checks", "Findings and checks", "the table of findings", &body);
 }
 

@@ -1,8 +1,10 @@
-//! Sends the web app's log to this unit's node, and receives an operator's order to restart from that node.
+//! Tells this unit's node the web app's log and whether it would start again, and receives an operator's order to restart.
 
 use crate::options::Options;
 use crate::{App, monitor, saved_time, transport};
-use plantao_client::process::{program, recent_log};
+use plantao_client::pki::BrowserCertificates;
+use plantao_client::process::program::{self, StartCheck};
+use plantao_client::process::recent_log;
 use plantao_message::{Text, text};
 use plantao_proto::public::v1::ReportProcessRequest;
 use std::time::Duration;
@@ -15,6 +17,20 @@ const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
+    let start_check = StartCheck::default();
+    let checking = async {
+        loop {
+            sleep(start_check.pause()).await;
+            let _ = rehearse(&start_check).await;
+        }
+    };
+    tokio::select! {
+        () = checking => {}
+        () = report(app, &start_check) => {}
+    }
+}
+
+async fn report(app: &App, start_check: &StartCheck) {
     let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
     loop {
         sleep(REPORT_EVERY).await;
@@ -26,13 +42,14 @@ pub(crate) async fn report_until_restart(app: &App) {
             outdated: tokio::task::spawn_blocking(program::is_outdated).await.unwrap_or(false),
             obstacle: obstacle.as_ref().map(Text::english).unwrap_or_default(),
             obstacle_id: if let Some(Text::Message { id, .. }) = &obstacle { id.to_string() } else { String::new() },
+            would_not_start: start_check.has_failed(),
             log: if log == delivered { Vec::new() } else { log.clone() },
         };
         // The monitor logs why a node does not answer.
         let Ok(answer) = node.report_process(report).await else { continue };
         (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, None);
         if answer.restart {
-            match prepare_restart(app).await {
+            match prepare_restart(app, start_check).await {
                 Ok(()) => return,
                 Err(why) => obstacle = Some(why),
             }
@@ -40,16 +57,27 @@ pub(crate) async fn report_until_restart(app: &App) {
     }
 }
 
-async fn prepare_restart(app: &App) -> Result<(), Text> {
-    program::rehearse().await.map_err(Text::Literal)?;
+async fn rehearse(start_check: &StartCheck) -> Result<(), String> {
+    let result = program::rehearse().await;
+    if let Some(why) = start_check.note(&result) {
+        crate::log(format_args!("warning: this web app would not start again: {why}"));
+    }
+    result
+}
+
+async fn prepare_restart(app: &App, start_check: &StartCheck) -> Result<(), Text> {
+    rehearse(start_check).await.map_err(Text::Literal)?;
     // A form in flight may start an import, so the check for imports comes after this wait.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
 }
 
-/// `--check`: the steps of a start that need no port.
+/// `--check`: the steps of a start that need no port. It writes nothing, because it runs beside the web app.
 pub(crate) fn check_start(options: &Options) -> anyhow::Result<()> {
     saved_time::recall_without_key(options);
     monitor::load(&options.credentials())?;
-    transport::Certificate::open(options).map(drop)
+    match options.certificate {
+        Some(_) => transport::Certificate::open(options).map(drop),
+        None => Ok(BrowserCertificates::check(&options.dir)?),
+    }
 }

@@ -293,7 +293,14 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
     }
     if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
         let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
-        footer.push(if has_nodes { say!(lang, "cli-too-few-copies") } else { say!(lang, "cli-too-few-nodes") });
+        let medium = proof.holders.first().map_or("", |holder| &holder.medium);
+        footer.push(if !has_nodes {
+            say!(lang, "cli-too-few-nodes")
+        } else if proof.holders.iter().all(|holder| holder.medium == medium) {
+            format!("{} → {}", say!(lang, "finding-one-medium", medium), say!(lang, "finding-one-medium.fix"))
+        } else {
+            say!(lang, "cli-too-few-copies")
+        });
     }
     let until_ms = |copy: &ArchiveCopy| copy.period.unwrap_or_default().to_ms;
     let offline = backups.iter().filter(|copy| copy.offline && copy.restorable).max_by_key(|copy| until_ms(copy));

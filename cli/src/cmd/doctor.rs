@@ -14,7 +14,7 @@ pub(crate) mod samples;
 
 use crate::access;
 use crate::cause::try_port;
-use crate::cmd::status::{Asked, Pair, Status};
+use crate::cmd::status::{Asked, Pair, Status, with_code};
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -27,7 +27,7 @@ use plantao_client::config::{Context, KnownNode};
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{AdminNode, Cluster};
 use plantao_message::{Phrase, Text, text};
-use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, warning::Scope};
+use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, Warning, warning::Scope};
 use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
@@ -38,6 +38,8 @@ use tokio::task::JoinSet;
 
 /// The number of pairs among five nodes.
 const PAIRS_SHOWN_MAX: usize = 10;
+/// The check of the faults that have none of their own.
+const OTHER_FAULTS: &str = "D40";
 
 /// How much.
 #[derive(Debug, Args)]
@@ -174,6 +176,21 @@ impl Finding {
         }
     }
 
+    /// Converts a fault that no other check has reported.
+    fn of_fault(fault: &Warning) -> Self {
+        Self {
+            id: OTHER_FAULTS.to_owned(),
+            case: fault.case.to_lowercase().replace('_', "-"),
+            verdict: fault.verdict(),
+            about: fault.subject.clone(),
+            values: fault.values.clone(),
+            seen: with_code(fault),
+            help: fault.fix(),
+            todo_id: fault.id.clone(),
+            is_limit: false,
+        }
+    }
+
     /// Returns the observation and the advice.
     fn told(&self, lang: Lang) -> (String, String) {
         (lang.say(&self.seen), lang.say(&self.help))
@@ -185,7 +202,8 @@ impl Finding {
 }
 
 fn findings(gathered: &Gathered) -> Vec<Finding> {
-    let source = status(gathered).map(|status| status.source_id());
+    let status = status(gathered);
+    let source = status.as_ref().map(Status::source_id);
     let mut all = own::findings(gathered);
     for answer in gathered.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
         for check in &answer.checks {
@@ -198,6 +216,9 @@ fn findings(gathered: &Gathered) -> Vec<Finding> {
             all.extend(counts.then_some(new));
         }
     }
+    let mut others = Vec::from_iter(status.iter().flat_map(|status| &status.faults).map(Finding::of_fault));
+    others.retain(|other| all.iter().all(|known| known.todo_id != other.todo_id));
+    all.extend(others);
     // Sorts by severity, the worst first, then by check, then by node.
     all.sort_by(|one, other| {
         let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.about.clone());
@@ -252,8 +273,6 @@ fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> R
     report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
-        let unshown = status.faults.iter().filter(|fault| findings.iter().all(|shown| shown.todo_id != fault.id));
-        report.table.footer.extend(unshown.map(|fault| lang.say(status.line(fault))));
     }
     if let Some(door) = own::door(gathered).filter(|door| !door.open) {
         report.table.footer.extend(super::door::staff_lines(door, lang));

@@ -79,6 +79,12 @@ impl Topology {
         self
     }
 
+    /// Returns the topology after a change that leaves these voters.
+    #[must_use]
+    pub fn with_voters(self, voters: BTreeSet<u64>) -> Self {
+        Self { voters, ..self }
+    }
+
     /// Makes the nodes of one site fail together, as they do in a power cut.
     #[must_use]
     pub fn with_sites(mut self, sites: impl IntoIterator<Item = (u64, String)>) -> Self {

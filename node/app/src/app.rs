@@ -24,6 +24,7 @@ mod unserved;
 use crate::config::Config;
 use anyhow::Context;
 use futures_util::future::BoxFuture;
+use plantao_client_core::process::program::StartCheck;
 use plantao_client_core::transport::Network;
 use plantao_domain::{JournalId, NodeId, rows};
 use plantao_message::{Phrase, text};
@@ -57,7 +58,6 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -115,7 +115,7 @@ pub struct App {
     orders: mpsc::Receiver<Order>,
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
-    would_not_start: Arc<AtomicBool>,
+    start_check: Arc<StartCheck>,
     metrics: Option<MetricsServer>,
 }
 
@@ -288,7 +288,7 @@ impl App {
             orders,
             restart,
             restart_orders: Some(restart_orders),
-            would_not_start: Arc::default(),
+            start_check: Arc::default(),
             metrics,
         };
         app.serve(config, health, survivors, invitations, doorway, started)?;
@@ -374,9 +374,9 @@ impl App {
         self.restart_orders.take()
     }
 
-    /// Returns the flag that the process sets while its next start would fail. The node then does not count as a spare.
-    pub fn would_not_start(&self) -> Arc<AtomicBool> {
-        Arc::clone(&self.would_not_start)
+    /// Returns where the process notes whether it would start again. Otherwise the node does not count as a spare.
+    pub fn start_check(&self) -> Arc<StartCheck> {
+        Arc::clone(&self.start_check)
     }
 
     /// Stops the node gracefully: reports not ready, transfers leadership, drains requests, stops Raft and flushes the state.

@@ -82,7 +82,8 @@ impl Processes {
     }
 
     pub(crate) fn take_report(&self, report: ReportProcessRequest) -> ReportProcessResponse {
-        let ReportProcessRequest { page, run, version, outdated, obstacle, obstacle_id, log } = report;
+        let ReportProcessRequest { page, run, version, outdated, obstacle, obstacle_id, log, would_not_start } = report;
+        self.pages.note_start_check(&page, would_not_start);
         let obstacle_text = (!obstacle_id.is_empty())
             .then(|| plantao_proto::public::v1::Text { id: format!("{obstacle_id:.100}"), ..Default::default() });
         let (expected, mut reports) = (self.pages.states(), self.reports());

@@ -2,40 +2,32 @@
 //! somebody would have to travel to it.
 
 use super::ConfigArguments;
-use plantao_client::process::program;
+use plantao_client::process::program::{self, StartCheck};
 use plantao_node_app::config::Config;
 use plantao_node_services::processes::RestartOrder;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tracing::warn;
 
-const CHECK_EVERY: Duration = Duration::from_secs(60);
-/// An operator who has removed the obstacle waits for the alarm to end.
-const RECHECK_EVERY: Duration = Duration::from_secs(5);
-
-/// Keeps `would_not_start` current, and returns after the first restart order that the node can safely obey.
+/// Keeps `start_check` current, and returns after the first restart order that the node can safely obey.
 pub(super) async fn agreed(
     mut orders: Option<mpsc::Receiver<RestartOrder>>,
-    would_not_start: Arc<AtomicBool>,
+    start_check: Arc<StartCheck>,
     arguments: &ConfigArguments,
     running: &Config,
 ) {
     while let Some(orders) = &mut orders {
-        let has_failed = would_not_start.load(Ordering::Relaxed);
         let order = tokio::select! {
             Some(order) = orders.recv() => Some(order),
-            () = sleep(if has_failed { RECHECK_EVERY } else { CHECK_EVERY }) => None,
+            () = sleep(start_check.pause()) => None,
         };
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
         let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
         let answer = program::rehearse().await.and_then(ports);
-        would_not_start.store(answer.is_err(), Ordering::Relaxed);
-        if let (Err(why), false) = (&answer, has_failed) {
+        if let Some(why) = start_check.note(&answer) {
             warn!(why, "this node would not start again");
         }
         // Do not restart if the operator has disconnected, because nobody would watch the node come back.

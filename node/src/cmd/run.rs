@@ -109,7 +109,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
     let fatal = tokio::spawn(app.fatal());
     // This is not spawned, because a task would keep the state open during a quorum recovery.
     let removal = Box::pin(app.removal());
-    let restarting = restart::agreed(app.take_restart_orders(), app.would_not_start(), arguments, &config);
+    let restarting = restart::agreed(app.take_restart_orders(), app.start_check(), arguments, &config);
     tokio::select! {
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
         _ = interrupt.recv() => info!(signal = "INT", "stopping"),

@@ -34,6 +34,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     the_month_is_one_command(&site);
     a_relay_that_has_just_started_calls_no_unit_silent(&mut site);
     a_dead_page_stops_the_restart(&site);
+    a_web_app_that_would_not_start_again_is_a_fault(&site);
 
     install_script(&site, "plantaod", "echo sem biblioteca >&2; exit 127");
     assert_eq!(restart(&site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
@@ -140,6 +141,16 @@ fn a_relay_that_has_just_started_calls_no_unit_silent(site: &mut Site) {
         assert!(!list.contains("silent-"), "{list}");
         if code == 0 && !list.contains("incomplete") { Ok(()) } else { Err(list) }
     });
+}
+
+fn a_web_app_that_would_not_start_again_is_a_fault(site: &Site) {
+    for file in ["web/web.crt", "web/browser.json"] {
+        site.run("centro", &format!("cp {file} kept && : >{file}"));
+        assert_eq!(restart(site, "centro --page", 6), ["refused"]);
+        site.until(OFFICE, "plantao status --check", 4, "não iniciaria de novo");
+        site.run("centro", &format!("cp kept {file}"));
+        site.until(OFFICE, "plantao status --check", 0, "");
+    }
 }
 
 fn a_dead_page_stops_the_restart(site: &Site) {

@@ -75,6 +75,7 @@ health-subject-of =
         [D37] places and media
         [D38] staff without their server
         [D39] keys outside the lock
+        [D40] other faults
        *[unlisted] {""}
     }
 health-d31-ok = { $file }: valid for { $days } more days

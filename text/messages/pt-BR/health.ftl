@@ -90,6 +90,7 @@ health-subject-of =
         [D37] locais e mídias
         [D38] equipe sem o servidor
         [D39] chaves fora da tranca
+        [D40] outras falhas
        *[unlisted] {""}
     }
 health-d31-ok = { $file }: vale por mais { $days } dias

@@ -22,6 +22,8 @@ const YEAR_SECONDS: i64 = 365 * 86_400;
 /// Extra validity before and after a certificate's year, for wrong clocks. Some browsers refuse more than 398 days in all.
 const MARGIN_SECONDS: i64 = 16 * 86_400;
 const FILE_BYTES_MAX: u64 = 1 << 20;
+const STORE_FILE: &str = "browser.json";
+const ROOT_FILE: &str = "raiz.crt";
 
 /// The certificates that the web app presents to browsers.
 #[derive(Serialize, Deserialize)]
@@ -38,7 +40,7 @@ pub struct BrowserCertificates {
 impl BrowserCertificates {
     /// Reads `browser.json`, or creates it and `raiz.crt`. A name that the stored root lacks causes a new root.
     pub fn open(directory: &Path, names: &[SubjectName], now: SystemTime) -> Result<Self, Error> {
-        let (file, root) = (directory.join("browser.json"), directory.join("raiz.crt"));
+        let (file, root) = (directory.join(STORE_FILE), directory.join(ROOT_FILE));
         let stored =
             file.exists().then(|| files::read(&file, FILE_BYTES_MAX)).transpose().map_err(Error::read(&file))?;
         let stored = stored.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
@@ -52,6 +54,13 @@ impl BrowserCertificates {
         files::write(&file, &serde_json::to_vec(&made).expect("it holds only texts and a number"), Readers::Owner)
             .map_err(Error::write(&file))?;
         Ok(made)
+    }
+
+    /// Fails if the certificates of a root that browsers trust are lost, so that [`Self::open`] would make another root.
+    pub fn check(directory: &Path) -> Result<(), Error> {
+        let file = directory.join(STORE_FILE);
+        let read = || Ok(serde_json::from_slice::<Self>(&files::read(&file, FILE_BYTES_MAX)?).map(drop)?);
+        if directory.join(ROOT_FILE).exists() { read().map_err(Error::read(&file)) } else { Ok(()) }
     }
 
     /// Returns the certificate for the year that contains `now`.

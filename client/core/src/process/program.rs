@@ -7,11 +7,15 @@ use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Timeout of the `--check` run, which reads a few files and may derive a key from a passphrase.
 pub const REHEARSAL_TIME_MAX: Duration = Duration::from_secs(30);
 const OBSTACLE_CHARS_MAX: usize = 600;
+const CHECK_EVERY: Duration = Duration::from_secs(60);
+/// An operator who has removed the obstacle waits for the alarm to end.
+const RECHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Returns a random id for this run of the program. The id is never 0.
 pub fn run_id() -> u64 {
@@ -40,6 +44,30 @@ pub async fn rehearse() -> Result<(), String> {
         Err(error) => error.to_string(),
     };
     Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
+}
+
+/// Whether this process would start again, by its last rehearsal.
+#[derive(Default, Debug)]
+pub struct StartCheck {
+    has_failed: AtomicBool,
+}
+
+impl StartCheck {
+    /// Whether the last rehearsal has failed.
+    pub fn has_failed(&self) -> bool {
+        self.has_failed.load(Ordering::Relaxed)
+    }
+
+    /// Returns how long the next rehearsal may wait.
+    pub fn pause(&self) -> Duration {
+        if self.has_failed() { RECHECK_EVERY } else { CHECK_EVERY }
+    }
+
+    /// Keeps the result of a rehearsal. Returns its obstacle if the last one had none, so that the caller logs it once.
+    pub fn note<'a>(&self, result: &'a Result<(), String>) -> Option<&'a str> {
+        let had_failed = self.has_failed.swap(result.is_err(), Ordering::Relaxed);
+        result.as_ref().err().filter(|_| !had_failed).map(String::as_str)
+    }
 }
 
 /// Disables core dumps, for a program that holds passwords. A size limit is not enough, because a crash handler may ignore it.

@@ -171,7 +171,7 @@ impl App {
             pages,
             chunks: self.images.chunks().clone(),
             log: self.core.data.log(),
-            would_not_start: self.would_not_start(),
+            start_check: self.start_check(),
             mail: MailCheck::load(self.core.data.mail_check()),
             door,
             after: config.notices.after,

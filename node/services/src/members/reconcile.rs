@@ -52,9 +52,8 @@ pub struct Forecast {
     /// The layout version before the change.
     pub version: u32,
     pub verdict: Verdict,
-    /// The number of future voters that respond now. `may_lose` says how many of them may fail without losing the majority.
+    /// The number of future voters that respond now.
     pub answering: usize,
-    pub may_lose: usize,
 }
 
 /// The observations of this node during its current leadership.
@@ -114,7 +113,7 @@ impl Members {
     /// See [`Refusal`].
     pub async fn prepare(&self, order: Order) -> Result<(Command, Forecast), Refusal> {
         let Order { mut changes, version, reason, allow_fewer_voters, haste } = order;
-        let (view, consensus) = (self.requests.view(), self.requests.consensus());
+        let view = self.requests.view();
         self.leading()?;
         let Preview { layout, before, .. } =
             layout::preview(view, &changes, version, allow_fewer_voters)?.map_err(Refusal::Rules)?;
@@ -144,10 +143,8 @@ impl Members {
         let command = Command::ChangeMembers { changes, version, reason, allow_fewer_voters };
         upgrade::admits(view, &command)?.map_err(Refusal::Rules)?;
 
-        let answering = Vec::from_iter(verdict.voters.iter().copied().filter(|id| answers(&status, *id)));
-        let fit = answering.iter().filter(|id| !consensus.cannot_store(**id) && !consensus.votes_late(**id)).count();
-        let may_lose = fit.saturating_sub(verdict.voters.len() / 2 + 1);
-        Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
+        let answering = verdict.voters.iter().filter(|id| answers(&status, **id)).count();
+        Ok((command, Forecast { version: layout.version, verdict, answering }))
     }
 
     /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters are no spares, and the

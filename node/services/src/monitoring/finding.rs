@@ -90,7 +90,7 @@ pub enum Mail {
     NotSent,
 }
 
-/// What an operator may decide about a finding. Any risk may be accepted.
+/// The decision that an operator may make about a finding. Any risk may be accepted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Settle {
     /// It ends with its cause.
@@ -127,7 +127,7 @@ pub struct Kind {
     pub(crate) can_work: &'static str,
     /// Words the e-mail, if the owner needs more than the finding's own sentences.
     pub(crate) letter: Option<fn(&Finding) -> Trouble>,
-    /// What the manager reads on *Proteção*.
+    /// The text that the manager reads on *Proteção*.
     pub(crate) task: Task,
 }
 
@@ -303,13 +303,12 @@ impl Finding {
     /// Returns it as a result of `doctor`, if it has a place there.
     pub(crate) fn check(&self) -> Option<Check> {
         let (id, case) = self.kind.check.split_once(' ')?;
+        let finding = self.wire();
         let verdict = match self.severity {
-            Severity::Fault(urgency) if urgency <= Urgency::Today => CheckVerdict::Bad,
-            Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_) | Severity::Effect => CheckVerdict::Attention,
+            Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_) | Severity::Effect => finding.verdict(),
             Severity::Unknown => CheckVerdict::Unknown,
             Severity::Limit | Severity::Fine => CheckVerdict::Ok,
         };
-        let finding = self.wire();
         Some(Check {
             id: id.to_owned(),
             case: self.fill(case),

@@ -42,6 +42,7 @@ kinds! {
         code: code::PAGE_SILENT, check: "D26 silent", claim: Some(Reached), mail: Separately,
         letter: Some(|it| Trouble::silent_page(&it.subject, &it.value("address"))), task: tasks::PAGE,
     };
+    PAGE_WOULD_NOT_START(address): Fault(Today) => { check: "D26 unstartable", mail: Sent, task: tasks::LISTED };
     PAGE_MOVED(old, new): Fault(Today) => {
         claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
         task: tasks::LISTED,
@@ -109,6 +110,19 @@ impl Pages {
         if let Some(page) = self.known().pages.get_mut(&report.page_address) {
             (page.report, page.unreported) = (Some(report), Duration::ZERO);
         }
+    }
+
+    pub(crate) fn note_start_check(&self, address: &str, would_not_start: bool) {
+        if let Some(page) = self.known().pages.get_mut(address) {
+            page.would_not_start = would_not_start;
+        }
+    }
+
+    /// Returns the addresses of the web apps that run, and would not start again.
+    pub(crate) fn unstartable(&self) -> Vec<String> {
+        let known = self.known();
+        let failing = known.pages.iter().filter(|(_, page)| page.would_not_start && page.silence <= known.silence_max);
+        failing.map(|(address, _)| address.clone()).collect()
     }
 
     pub(crate) fn reach(&self) -> Vec<(String, Reach)> {
@@ -214,6 +228,7 @@ struct Page {
     report: Option<ReportAddressRequest>,
     /// For how long it has called without a report.
     unreported: Duration,
+    would_not_start: bool,
 }
 
 impl Page {

@@ -2,6 +2,7 @@
 
 use crate::about::About;
 use crate::monitoring::backups::Backup;
+use crate::monitoring::cached::Cached;
 use crate::monitoring::plugged_disk::PluggedDisk;
 use crate::monitoring::{computers, sources};
 use plantao_domain::archive::{CopyKind, Verdict};
@@ -18,8 +19,7 @@ use plantao_text::protection::{Certificates, Computer, Copies, Drill, Facts, Peo
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Mutex;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 const DAY_MS: i64 = 86_400_000;
 /// A proof asks every node, so readers share one for this long.
@@ -31,20 +31,18 @@ const OLD_PROOF_FACTOR: u32 = 20;
 const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
 const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
 
-type DatedProof = (Instant, Arc<proof::Report>);
-
 #[derive(Clone)]
 pub struct Protection {
     requests: Requests,
     about: About,
     prover: Prover,
-    proved: Arc<Mutex<Option<DatedProof>>>,
+    proved: Cached<Option<Arc<proof::Report>>>,
     disk: PluggedDisk,
 }
 
 impl Protection {
     pub fn new(requests: Requests, about: About, prover: Prover) -> Self {
-        Self { requests, about, prover, proved: Arc::default(), disk: PluggedDisk::default() }
+        Self { requests, about, prover, proved: Cached::default(), disk: PluggedDisk::default() }
     }
 
     /// The backup disk that is plugged into this computer.
@@ -105,20 +103,21 @@ impl Protection {
         Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }
     }
 
-    /// `None` if the proof does not finish.
-    pub(crate) async fn proof(&self, silent: BTreeSet<NodeId>, accepts_old: bool) -> Option<Arc<proof::Report>> {
-        // Held while proving, so that one proof runs at a time.
-        let mut proved = self.proved.lock().await;
-        if proved.as_ref().is_none_or(|(at, last)| {
-            let age_max = if copies(last).holds && silent.is_empty() { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
-            at.elapsed() > age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }
-        }) {
-            let prover = self.prover.clone().without(silent);
-            let proving = prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
-            let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
-            *proved = Some((Instant::now(), Arc::new(report)));
-        }
-        proved.as_ref().map(|(_, report)| Arc::clone(report))
+    /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
+    pub(crate) async fn prove(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
+        let holds = silent.is_empty() && self.last_proof().flatten().is_some_and(|last| copies(&last).holds);
+        let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
+        let prover = self.prover.clone().without(silent);
+        let proving = async move {
+            let report = timeout(PROOF_TIME_MAX, prover.prove(PROOF, random(&SystemEntropy), false, |_| {})).await;
+            Some(report.ok().and_then(Result::ok).map(Arc::new))
+        };
+        self.proved.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;
+    }
+
+    /// Returns `None` until a proof has ended, and `Some(None)` if the last one has ended without a result.
+    pub(crate) fn last_proof(&self) -> Option<Option<Arc<proof::Report>>> {
+        self.proved.last().map(|(_, report)| Option::clone(&report))
     }
 
     /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use. The list of findings

@@ -113,13 +113,17 @@ pub(crate) fn refused(refusal: &Refusal) -> Status {
 }
 
 /// Converts the effect of a membership change, whether only planned or already made.
-pub(super) fn forecast(of: &Forecast, (layout_version, changed): (u32, bool)) -> v1::ChangeMembersResponse {
+pub(super) fn forecast(
+    of: &Forecast,
+    may_lose: usize,
+    (layout_version, changed): (u32, bool),
+) -> v1::ChangeMembersResponse {
     let count = |of: usize| u32::try_from(of).unwrap_or(u32::MAX);
     v1::ChangeMembersResponse {
         layout_version,
         changed,
         voters: count(of.verdict.voters.len()),
-        may_lose: count(of.may_lose),
+        may_lose: count(may_lose),
         answering: count(of.answering),
         crowded_site: of.verdict.crowded_site.as_ref().map(|(site, _)| site.clone()).unwrap_or_default(),
     }

@@ -64,12 +64,13 @@ impl rpc::admin::MembersService for MembersServices {
         let is_dry_run = request.get_ref().dry_run;
         let order = convert::order(request.into_inner()).map_err(|error| status_of(&error))?;
         let (command, forecast) = self.members.prepare(order).await.map_err(|refusal| convert::refused(&refusal))?;
+        let spare = self.about.claims.spare_with(&forecast.verdict.voters).map_err(|error| status_of(&error))?;
         let mut decided = (forecast.version, false);
         if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
             decided = convert::decided(&written)?;
         }
-        Ok(Response::new(convert::forecast(&forecast, decided)))
+        Ok(Response::new(convert::forecast(&forecast, spare, decided)))
     }
 
     async fn plan_replacement(

@@ -26,6 +26,7 @@ use crate::monitoring::outages::{Outages, earlier};
 use crate::monitoring::pages::{Pages, Reach};
 use crate::monitoring::signs::{Sign, Signs};
 use computer::{Computer, Network};
+use plantao_client_core::process::program::StartCheck;
 use plantao_client_core::topology::{Topology, crowded_site};
 use plantao_domain::archive::active_mail;
 use plantao_domain::notices::Notice;
@@ -39,7 +40,6 @@ use plantao_text::claims::Claim;
 use state::duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use steadiness::Recent;
@@ -60,8 +60,7 @@ pub struct Parts {
     pub chunks: LocalChunks,
     /// The folder of the Raft log.
     pub log: PathBuf,
-    /// Set while the installed program refuses today's settings, keys or certificates.
-    pub would_not_start: Arc<AtomicBool>,
+    pub start_check: Arc<StartCheck>,
     /// `notices.after`.
     pub after: Duration,
     /// Whether the settings keep this node's keys in the memory of a locked server.
@@ -194,6 +193,13 @@ impl Claims {
     pub(crate) fn topology(&self, status: &Status, links: &[Link]) -> Result<Topology, Error> {
         let sites = self.requests().nodes()?.into_iter().map(|(node, row)| (node.0, row.description.site));
         Ok(links::topology(self.consensus(), status, links).with_sites(sites).with_unfit(self.unproved(status)?))
+    }
+
+    /// Returns how many more sites could fail if these were the voters.
+    pub(crate) fn spare_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
+        let status = self.consensus().status();
+        let topology = self.topology(&status, &links::known(self.consensus(), &status))?;
+        Ok(topology.with_voters(voters.clone()).spare().unwrap_or(0))
     }
 
     /// Returns the finding that so many disks are full that nothing is written, if that is so.

@@ -91,7 +91,7 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
-            (Sign::WouldNotStart, self.0.parts.would_not_start.load(Ordering::Relaxed)),
+            (Sign::WouldNotStart, self.0.parts.start_check.has_failed()),
             (
                 Sign::RefusesImages,
                 folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.parts.chunks.has_refused(),

@@ -53,7 +53,7 @@ kinds! {
         check: "D36 even", scope: Leader, id: "even-voters", settle: Accept, task: tasks::LISTED,
     };
     PLACES_OK(sites, media): Fine => { check: "D37 ok", scope: Leader };
-    ONE_MEDIUM(medium): Effect => { check: "D37 one-medium", scope: Leader };
+    ONE_MEDIUM(medium): Task(Risk) => { check: "D37 one-medium", scope: Leader, task: tasks::LISTED };
 
     MEMBER_BEHIND(name, count): Fault(Soon) => {
         code: code::MEMBER_BEHIND, claim: Some(Spare), scope: Leader, checksum_of: "{name}isentriesbehind",
@@ -164,10 +164,10 @@ fn voters(cluster: &Cluster, found: &mut Vec<Finding>) {
 
 fn places(cluster: &Cluster, found: &mut Vec<Finding>) {
     let sites = BTreeSet::from_iter(cluster.voters().map(|voter| &voter.site));
-    let media = Vec::from_iter(BTreeSet::from_iter(cluster.voters().map(|voter| &voter.medium)));
+    let media = Vec::from_iter(BTreeSet::from_iter(cluster.members.iter().map(|member| &member.medium)));
     found.push(PLACES_OK.with([&sites.len(), &media.len()]));
     found.extend(cluster.crowded_site.iter().map(|site| CROWDED_SITE.with([site])));
-    if let ([medium], 2..) = (media.as_slice(), cluster.voters().count()) {
+    if let ([medium], 3..) = (media.as_slice(), cluster.members.len()) {
         found.push(ONE_MEDIUM.with([medium]));
     }
 }

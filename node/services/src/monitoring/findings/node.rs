@@ -4,7 +4,7 @@ use super::facts::Node;
 use super::server::DAY_SECONDS;
 use crate::monitoring::claims::causes::SEALED;
 use crate::monitoring::finding::{Finding, kinds};
-use crate::monitoring::pages::{PAGE_SILENT, PAGES_OK};
+use crate::monitoring::pages::{PAGE_SILENT, PAGE_WOULD_NOT_START, PAGES_OK};
 use plantao_message::chain;
 use plantao_node_data::archive::State as Archive;
 use plantao_node_data::requests::outbox::{Mirror, State};
@@ -107,6 +107,7 @@ pub(super) fn check(node: &Node, found: &mut Vec<Finding>) {
     found.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.with([])));
     found.push(PAGES_OK.with([&node.pages]));
     found.extend(node.silent_pages.iter().map(|address| PAGE_SILENT.with([address])));
+    found.extend(node.unstartable_pages.iter().map(|address| PAGE_WOULD_NOT_START.with([address])));
     found.extend(node.failed_tasks.iter().map(|(task, count)| TASK_FAILED.with([task, count])));
     found.extend(node.unreached_monitor.iter().map(|address| MONITOR_UNREACHED.with([address])));
 }

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use plantao_client_core::transport::names::{self, Lookup};
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
-use plantao_node_raft::consensus::Consensus;
+use plantao_node_raft::consensus::{Consensus, DiskFault};
 use plantao_node_store::crypto::SlotSource;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -60,7 +60,7 @@ impl Setup {
     }
 }
 
-/// What a look at the server finds.
+/// The results of one look at the server.
 #[derive(Clone, Debug)]
 pub(super) struct Machine {
     pub(super) data: Result<Volume, String>,
@@ -86,7 +86,7 @@ impl Machine {
     }
 }
 
-/// What the node finds only by trying.
+/// The facts that the node finds only by trying.
 #[derive(Clone, Debug)]
 pub(super) struct Trials {
     /// The time of a synced write. `None` if the disk is known to be faulty, so that a trial could hang.
@@ -138,6 +138,10 @@ impl Survey {
 
     /// Looks again for somebody who has asked, and returns whether that ended in time.
     pub(crate) async fn refresh(&self, accepts_old_trials: bool) -> bool {
+        // A look would hang too, and the disk has a finding of its own.
+        if self.consensus.disk_fault(self.consensus.node()) == Some(DiskFault::Hangs) {
+            return true;
+        }
         let trials_age_max = if accepts_old_trials { TRIALS_AGE_MAX } else { ASKED_AGE_MAX };
         let refreshing = async { tokio::join!(self.look(ASKED_AGE_MAX), self.try_out(trials_age_max)) };
         timeout(ASKED_TIME_MAX, refreshing).await.is_ok()

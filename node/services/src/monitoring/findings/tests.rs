@@ -154,6 +154,7 @@ fn node() -> Node {
         archive: Archive { state: archive::State::Running, has_lost_files: false, is_over_limit: false },
         pages: 1,
         silent_pages: Vec::new(),
+        unstartable_pages: Vec::new(),
         failed_tasks: Vec::new(),
         unreached_monitor: None,
     }
@@ -200,6 +201,7 @@ fn each_fault_of_the_node_is_found_and_nothing_else() {
         ("JOURNAL_BROKEN", |it| it.is_journal_broken = true),
         ("SNAPSHOT_LATE", |it| it.log.entries_since_snapshot = 200_001),
         ("PAGE_SILENT", |it| it.silent_pages.push("10.0.0.1:7443".to_owned())),
+        ("PAGE_WOULD_NOT_START", |it| it.unstartable_pages.push("10.0.0.1:7443".to_owned())),
         ("", |it| it.outbox.state = State::NoUnit),
         ("OUTBOX_NO_UNIT", |it| (it.outbox.state, it.outbox.units_without_node) = (State::NoUnit, vec!["sul".into()])),
         ("OUTBOX_UNREAD", |it| it.outbox.state = State::Sealed),

@@ -1,4 +1,4 @@
-//! What is left to do so that only the right people reach the data: logins that wait, and secrets that outlive their holder.
+//! The tasks that see to it that only the right people reach the data: logins that wait, and secrets that outlive their holder.
 
 use super::duties::add_step;
 use crate::monitoring::board::Fact;

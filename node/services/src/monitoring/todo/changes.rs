@@ -1,4 +1,4 @@
-//! What is left to do after a unit has moved or closed, and the inventory that the printed runbooks must match.
+//! The tasks that remain after a unit has moved or closed, and the inventory that the printed runbooks must match.
 
 use super::duties::add_step;
 use crate::monitoring::backups::Backup;

@@ -10,7 +10,7 @@ use crate::processes::Processes;
 use futures_util::future::join_all;
 use plantao_message::Text;
 use plantao_node_data::requests::Error;
-use plantao_node_raft::consensus::{ClusterIdentity, Consensus, Link, MemberStatus};
+use plantao_node_raft::consensus::{ClusterIdentity, Consensus, DiskFault, Link, MemberStatus};
 use plantao_node_raft::peer::{Caller, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::admin::v1::Warning;
@@ -44,12 +44,13 @@ pub struct Collector {
     pub processes: Processes,
 }
 
-/// What one member said.
+/// One member with its answer.
 pub(crate) struct Heard {
     pub(crate) node: u64,
     pub(crate) name: String,
     pub(crate) is_unit: bool,
     pub(crate) is_voter: bool,
+    pub(crate) has_hung_disk: bool,
     pub(crate) answer: Answer,
 }
 
@@ -152,7 +153,8 @@ impl Collector {
                 }
             }
         };
-        Heard { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, answer }
+        let has_hung_disk = self.consensus().disk_fault(id) == Some(DiskFault::Hangs);
+        Heard { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, has_hung_disk, answer }
     }
 
     fn silence(&self, node: u64) -> Option<Answer> {

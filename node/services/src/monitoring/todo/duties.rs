@@ -7,6 +7,7 @@ use crate::monitoring::board::is_done_since;
 use crate::monitoring::claims::causes::FEW_VOTERS;
 use crate::monitoring::deadlines::Deadlines;
 use crate::monitoring::finding::{Finding, Severity, Urgency, kinds};
+use crate::monitoring::findings::cluster::ONE_MEDIUM;
 use crate::monitoring::findings::node::MEDIA_SHARED;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
@@ -84,7 +85,7 @@ kinds! {
 pub(super) fn of_proof<'a>(facts: &Facts, mut found_kinds: impl Iterator<Item = &'a str>) -> Option<Finding> {
     let fails =
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
-    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name].contains(&kind));
+    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
     fails.then(|| Finding { severity, ..UNPROVED_COPIES.with([]) })
 }

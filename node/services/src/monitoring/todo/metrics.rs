@@ -14,8 +14,9 @@ use tokio::time::timeout;
 
 /// Several servers that scrape one node share a list this young.
 const AGE_MAX: Duration = Duration::from_secs(5);
-/// Below Prometheus's own timeout. A list that takes longer is ready for the next scrape.
-const WAIT_MAX: Duration = Duration::from_secs(7);
+/// Prometheus's timeout is at most its interval, which may be five seconds. A list takes longer only until a node that has just
+/// failed is noticed, and the scrape then has the last list with its age.
+const WAIT_MAX: Duration = Duration::from_secs(4);
 
 impl Todo {
     /// Returns the metrics in Prometheus's text format.

@@ -39,6 +39,8 @@ use tokio::time::{sleep, timeout};
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// A manager who looks at a failure must not wait long for the node that has failed.
 const PARTIAL_PROOF_TIME_MAX: Duration = Duration::from_secs(4);
+/// A scrape takes the last proof if a new one needs longer.
+const SCRAPED_PROOF_TIME_MAX: Duration = Duration::from_secs(1);
 /// An e-mail holds 16 KiB.
 const MAILED_ITEMS_MAX: usize = 20;
 
@@ -86,16 +88,10 @@ impl Todo {
     /// `period` is the time whose stoppages the report counts.
     pub(crate) async fn report(&self, reader: Reader, period: Interval) -> Result<Report, Error> {
         self.await_election().await;
-        let accepts_old = reader == Reader::Prometheus;
-        let heard = self.collector.hear_all(accepts_old).await;
-        let silent = heard.iter().filter(|one| matches!(one.answer, Answer::Silent)).map(|one| NodeId(one.node));
-        let (proving, is_complete) =
-            (self.protection.proof(silent.collect(), accepts_old), heard.iter().all(Heard::has_answered));
-        let proof = match reader {
-            _ if is_complete => proving.await,
-            Reader::Owner => timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok().flatten(),
-            _ => None,
-        };
+        let heard = self.collector.hear_all(reader == Reader::Prometheus).await;
+        let is_complete = heard.iter().all(|one| one.has_answered() && !one.has_hung_disk);
+        let outcome = self.proof(reader, &heard, is_complete).await;
+        let (has_proof_ended, proof) = (outcome.is_some(), outcome.flatten());
         let lang = match reader {
             Reader::Operator(lang) => lang,
             Reader::Owner => Lang::PtBr,
@@ -104,13 +100,28 @@ impl Todo {
         let mut facts = self.protection.facts(period, proof.as_deref())?;
         let mut findings = self.collector.join(&heard)?;
         let mut duties = Vec::from_iter(
-            is_complete.then(|| duties::of_proof(&facts, findings.iter().map(|one| &*one.case))).flatten(),
+            (is_complete && has_proof_ended)
+                .then(|| duties::of_proof(&facts, findings.iter().map(|one| &*one.case)))
+                .flatten(),
         );
         self.add_duties(lang, &facts, &mut duties)?;
         findings.extend(duties.iter().map(Finding::wire));
         let items = convert::items(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
         Ok(Report { items, claims: self.claims(&heard)?, facts, heard, proof })
+    }
+
+    /// Returns the outcome of a proof of 3-2-1 that is fresh enough for `reader`, or `None` if that reader cannot wait for one.
+    async fn proof(&self, reader: Reader, heard: &[Heard], is_complete: bool) -> Option<Option<Arc<proof::Report>>> {
+        let silent = heard.iter().filter(|one| matches!(one.answer, Answer::Silent)).map(|one| NodeId(one.node));
+        let proving = self.protection.prove(silent.collect(), reader == Reader::Prometheus);
+        match reader {
+            Reader::Prometheus if is_complete => timeout(SCRAPED_PROOF_TIME_MAX, proving).await.unwrap_or_default(),
+            _ if is_complete => proving.await,
+            Reader::Owner => timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok()?,
+            _ => return None,
+        }
+        self.protection.last_proof()
     }
 
     fn add_duties(&self, lang: Lang, facts: &Facts, found: &mut Vec<Finding>) -> Result<(), Error> {
