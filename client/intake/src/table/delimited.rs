@@ -2,7 +2,7 @@
 //! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
 use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
-use super::titles;
+use super::{entities, titles};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
 use crate::garbled;
@@ -113,12 +113,14 @@ struct Dialect {
     width: usize,
     /// A blank follows each separator in the header, as in prose.
     is_spaced: bool,
+    /// A blank follows some separator in the header.
+    is_padded: bool,
 }
 
 impl Dialect {
     /// Picks the separator that gives a line the most known titles, and failing that the most values.
     fn sniff(lines: &[Line], declared: Option<u8>) -> Self {
-        let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false });
+        let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false, is_padded: false });
         for line in lines {
             let text = String::from_utf8_lossy(&line.bytes);
             for separator in SEPARATORS.map(|usual| declared.unwrap_or(usual)) {
@@ -128,7 +130,8 @@ impl Dialect {
                     cells.iter().filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known(cell)).count();
                 if (known, cells.len()) > (best.0, best.1.width) {
                     let is_spaced = cells.iter().skip(1).all(|cell| cell.starts_with(' '));
-                    best = (known, Self { separator, width: cells.len(), is_spaced });
+                    let is_padded = cells.iter().any(|cell| cell.starts_with(' '));
+                    best = (known, Self { separator, width: cells.len(), is_spaced, is_padded });
                 }
             }
         }
@@ -165,12 +168,22 @@ struct Scan {
     spans: bool,
     /// A spanning value was closed in the middle of a text, so its closing quote was meant to open another value.
     is_broken: bool,
+    /// The first value that a separator and a blank follow.
+    cut_at: Option<usize>,
 }
 
 impl Scan {
     fn of(line: &[u8], separator: u8) -> Self {
         let record = Vec::with_capacity(line.len() + 1);
-        let mut scan = Self { separator, state: State::BeforeValue, record, values: 1, spans: false, is_broken: false };
+        let mut scan = Self {
+            separator,
+            state: State::BeforeValue,
+            record,
+            values: 1,
+            spans: false,
+            is_broken: false,
+            cut_at: None,
+        };
         scan.feed(line);
         scan
     }
@@ -187,7 +200,10 @@ impl Scan {
                     (self.values, self.spans) = (self.values + 1, false);
                     State::BeforeValue
                 }
-                (State::BeforeValue, b' ') => continue,
+                (State::BeforeValue, b' ') => {
+                    self.cut_at = self.cut_at.or(self.values.checked_sub(2));
+                    continue;
+                }
                 (State::BeforeValue | State::Closing, b'"') => State::Quoted,
                 (State::Closing | State::Closed, b' ') => State::Closed,
                 (State::Closing | State::Closed, _) => {
@@ -260,7 +276,8 @@ impl<'a> Records<'a> {
         if scan.is_whole() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
             let may_continue = self.follow_open_value(&first, &scan);
-            return Ok(Some(Row { line: first.number, is_unterminated, may_continue, ..self.split(scan)? }));
+            let cut_at = scan.cut_at.filter(|_| !self.dialect.is_padded && scan.values > self.dialect.width);
+            return Ok(Some(Row { line: first.number, is_unterminated, may_continue, cut_at, ..self.split(scan)? }));
         }
         // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
         let fault = scan.is_whole().then_some(Fault::OpenQuote);
@@ -276,7 +293,11 @@ impl<'a> Records<'a> {
             return false;
         }
         let width = self.dialect.width;
-        let is_prose = scan.values < width && self.dialect.count_values(&first.bytes) == 1;
+        // Excel fills a short row with separators, also that of a title such as "MARÇO 2025".
+        let mut filled = first.bytes.split(|byte| *byte == self.dialect.separator);
+        let is_filled_up = filled.next().is_some_and(|text| text.split(u8::is_ascii_whitespace).count() > 2)
+            && filled.all(<[u8]>::is_empty);
+        let is_prose = is_filled_up || (scan.values < width && self.dialect.count_values(&first.bytes) == 1);
         let joined = self.open_values.map(|open| if is_prose { open } else { open + scan.values - 1 });
         let joined = joined.filter(|joined| is_prose || (scan.values < width && *joined == width));
         self.open_values = (scan.state == State::Plain).then(|| joined.unwrap_or(scan.values));
@@ -287,8 +308,13 @@ impl<'a> Records<'a> {
     fn has_swallowed_rows(&self, first: &Line, further: &[Line], scan: &Scan) -> bool {
         let width = self.dialect.width;
         let Some(first_count) = further.first().map(|_| self.dialect.count_values(&first.bytes)) else { return false };
+        // RTF and HTML have semicolons of their own, and no stray quote stands before either.
+        if [&b"\"{\\rtf"[..], b"\"<"].iter().any(|start| first.bytes.windows(start.len()).any(|it| it == *start)) {
+            return false;
+        }
         let is_row = |line: &Line| {
-            let count = self.dialect.count_values(&line.bytes);
+            let count =
+                self.dialect.count_values(entities::decode_all(&String::from_utf8_lossy(&line.bytes)).as_bytes());
             count == width || (count > width && count == first_count)
         };
         (first_count >= width || scan.values < width) && further.iter().any(is_row)

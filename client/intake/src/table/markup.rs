@@ -1,13 +1,14 @@
 //! The text of a cell that holds HTML.
 
 use super::entities;
-use super::packed::{PICTURE, Reading, add_cell_border, lines};
+use super::layout::{Grid, Marker};
+use super::packed::{PICTURE, Reading, lines};
 
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
 /// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
 const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
 /// The full reading also drops these, which Word and web editors write.
-const EDITOR_TAGS: &str = "!doctype meta link o:p col colgroup tfoot";
+const EDITOR_TAGS: &str = "!doctype meta link o:p ![if ![endif] figure col colgroup tfoot";
 /// The beginning and the end of each part that a browser does not show.
 const UNSHOWN: [(&str, &str); 3] = [("!--", "-->"), ("head>", "</head>"), ("style", "</style>")];
 
@@ -33,6 +34,7 @@ pub(super) fn text(cell: &str, reading: Reading) -> String {
             _ => ["<", piece],
         });
     }
+    layout.grid.end_row(&mut plain);
     lines(entities::decode_basic(&plain).lines().map(|line| line.trim().to_owned()))
 }
 
@@ -42,7 +44,7 @@ fn is_among(names: &str, tag: &str) -> bool {
 }
 
 /// Removes comments, the head and style sheets. One that never ends stays, so that it swallows no text.
-fn without_unshown(cell: &str) -> String {
+pub(super) fn without_unshown(cell: &str) -> String {
     UNSHOWN.iter().fold(cell.to_owned(), |html, (begin, end)| {
         let (begin, lower) = (format!("<{begin}"), html.to_ascii_lowercase());
         let (mut shown, mut at) = (String::new(), 0);
@@ -56,39 +58,38 @@ fn without_unshown(cell: &str) -> String {
     })
 }
 
-/// The lists and the row of a table that the reader is in.
+/// The lists and the table that the reader is in.
 #[derive(Default)]
 struct Layout {
-    /// For each open list, the number of its next item if it is numbered.
-    lists: Vec<Option<u32>>,
-    /// Where the row's first cell begins in the text.
-    row_start: Option<usize>,
-    /// An item or a cell has begun and has no text yet, so a paragraph begins no new line.
+    lists: Vec<List>,
+    grid: Grid,
+    /// An item has its marker and no text yet, so a paragraph begins no new line.
     awaits_text: bool,
+}
+
+struct List {
+    marker: Marker,
+    /// The last number at each indent. Quill nests items by their class, within one list.
+    numbers: Vec<u32>,
 }
 
 impl Layout {
     /// Follows a tag in lower case. Returns `false` if the full reading treats that tag as the first reading does.
     fn follow(&mut self, tag: &str, plain: &mut String) -> bool {
         match tag.split([' ', '\r', '\n']).next().unwrap_or_default() {
-            "ol" => self.lists.push(Some(start_of(tag).unwrap_or(1))),
-            "ul" => self.lists.push(None),
+            "ol" | "ul" => self.lists.push(List::new(tag)),
             "/ol" | "/ul" => _ = self.lists.pop(),
-            "tr" | "/tr" | "/table" => self.row_start = None,
-            "li" if let Some(Some(next)) = self.lists.last_mut() => {
-                *plain += &format!("\n{next}. ");
-                (*next, self.awaits_text) = (next.saturating_add(1), true);
-                return true;
-            }
+            "tr" | "/tr" | "table" | "/table" => self.grid.end_row(plain),
             "td" | "th" => {
-                match self.row_start {
-                    Some(start) => add_cell_border(plain, start),
-                    None => self.row_start = Some(plain.len()),
-                }
+                let [rows, columns] = ["rowspan=", "colspan="].map(|name| number_after(name, tag).unwrap_or(1));
+                self.grid.begin_cell(plain, rows, columns);
+            }
+            "li" if let [outer @ .., list] = &mut self.lists[..] => {
+                *plain += &format!("\n{}", list.next_item(tag, outer.len()));
                 self.awaits_text = true;
                 return true;
             }
-            "img" if tag.contains("data:") => {
+            name if name == "v:imagedata" || (name == "img" && tag.contains("data:")) => {
                 *plain += PICTURE;
                 return true;
             }
@@ -101,7 +102,37 @@ impl Layout {
     }
 }
 
-/// Returns the attribute `start` of a numbered list.
-fn start_of(tag: &str) -> Option<u32> {
-    tag.split_once("start=")?.1.split(['"', '\'', ' ']).find(|part| !part.is_empty())?.parse().ok()
+impl List {
+    fn new(tag: &str) -> Self {
+        let has = |marks: &[&str]| marks.iter().any(|mark| tag.replace(['"', '\''], "").contains(mark));
+        let marker = match () {
+            () if has(&["data-checked", "checklist"]) => Marker::Box { is_ticked: has(&["data-checked=true"]) },
+            () if tag.starts_with("ul") => Marker::Bullet,
+            () if has(&["type=a", "-alpha", "-latin"]) => Marker::Letter,
+            () if has(&["type=i", "-roman"]) => Marker::Roman,
+            () => Marker::Number,
+        };
+        Self { marker, numbers: vec![number_after("start=", tag).unwrap_or(1).saturating_sub(1)] }
+    }
+
+    /// Counts an item, and returns the beginning of its line.
+    fn next_item(&mut self, tag: &str, depth: usize) -> String {
+        let indent = number_after("ql-indent-", tag).unwrap_or(0).min(9) as usize;
+        let marker = match self.marker {
+            _ if tag.contains("checked") => Marker::Box { is_ticked: !tag.contains("unchecked") },
+            _ if tag.contains("data-list") && tag.contains("bullet") => Marker::Bullet,
+            Marker::Number => [Marker::Number, Marker::Letter, Marker::Roman][indent % 3],
+            other => other,
+        };
+        self.numbers.resize(indent + 1, 0);
+        let (number, is_counted) = (&mut self.numbers[indent], !matches!(marker, Marker::Bullet | Marker::Box { .. }));
+        *number = number_after(" value=", tag).unwrap_or(number.saturating_add(is_counted.into()));
+        marker.text(*number, depth + indent)
+    }
+}
+
+/// Returns the number that follows `name` in a tag, with or without quotes.
+fn number_after(name: &str, tag: &str) -> Option<u32> {
+    let value = tag.split_once(name)?.1.trim_start_matches(['"', '\'']);
+    value.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
 }

@@ -20,6 +20,7 @@ mod fields;
 mod files;
 mod header;
 mod kind;
+mod layout;
 mod markup;
 mod numbering;
 mod packed;
@@ -192,15 +193,17 @@ impl Table {
         // A row waits for the next one, which may be the rest of its text.
         let mut waiting = None::<Row>;
         rows.each(&mut |mut row| {
+            let continues = row.may_continue && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
             if row.line <= self.header_line
                 || row.is_empty()
-                || row.is_footer()
+                || row.is_footer(continues)
                 || header::is_repeated(&self.headings, &row)
             {
                 return ControlFlow::Continue(());
             }
             let is_full = row.cells.len() >= width;
-            let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty());
+            let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty())
+                || row.cut_at.is_some_and(|column| self.is_clinical_text(column));
             match origin {
                 Origin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
                 // Some programs omit empty trailing values, but then in all rows. If only the last row is short, it is truncated.
@@ -216,7 +219,7 @@ impl Table {
                 }
             }
             are_rows_full = Some(is_full && are_rows_full != Some(false));
-            if let Some(last) = waiting.as_mut().filter(|last| row.may_continue && self.ends_in_text(last)) {
+            if let Some(last) = waiting.as_mut().filter(|_| continues) {
                 (last.fault, row.fault) = (last.fault.or(Some(Fault::UnquotedBreak)), Some(Fault::UnquotedBreak));
             }
             let flow = waiting.replace(row).map_or(ControlFlow::Continue(()), &mut *visit);
@@ -229,8 +232,12 @@ impl Table {
 
     /// Whether a row of a table of records ends within its clinical text.
     fn ends_in_text(&self, row: &Row) -> bool {
-        let last = self.headings.get(row.cells.len().saturating_sub(1)).and_then(Heading::meaning);
-        self.kind == TableKind::Records && (last == Some(Meaning::Text) || row.fault == Some(Fault::UnquotedBreak))
+        let last = row.cells.iter().rposition(|cell| !cell.is_empty()).unwrap_or(0);
+        self.is_clinical_text(last) || row.fault == Some(Fault::UnquotedBreak)
+    }
+
+    fn is_clinical_text(&self, column: usize) -> bool {
+        self.kind == TableKind::Records && self.headings.get(column).and_then(Heading::meaning) == Some(Meaning::Text)
     }
 
     /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.

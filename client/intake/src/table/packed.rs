@@ -7,8 +7,8 @@ use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
-/// Keeps the values of a table in their columns, also beside an empty cell.
-pub(super) const CELL_BORDER: &str = " | ";
+/// The bullets of Word's lists, as the fonts of symbols have them.
+pub(super) const BULLETS: [char; 8] = ['·', '•', '§', 'Ø', 'ü', '\u{f0b7}', '\u{f0a7}', '\u{f0d8}'];
 /// Stands where a note had an embedded picture, so that its reader knows.
 pub(super) const PICTURE: &str = "[imagem não importada]";
 
@@ -64,24 +64,24 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<Plain, Fault>
 
 /// Whether an HTML tag strikes words out, hides them, raises a digit or chooses a font of symbols. Each would vanish with its tag.
 fn has_meaning_in_its_style(cell: &str) -> bool {
-    let mut tags = cell.split('<').skip(1).filter_map(|piece| piece.split_once('>'));
+    let shown = markup::without_unshown(cell);
+    let tags = Vec::from_iter(shown.split('<').skip(1).filter_map(|piece| piece.split_once('>')));
+    let is_bullet = |at: usize| {
+        let text = tags[at..].iter().take(3).map(|(_, content)| content.trim()).find(|text| !text.is_empty());
+        text.is_some_and(|text| entities::decode_all(text).trim().trim_start_matches(BULLETS).is_empty())
+    };
     cell.contains("line-through")
-        || tags.any(|(tag, content)| {
+        || tags.iter().enumerate().any(|(at, (tag, content))| {
             let tag = tag.to_ascii_lowercase().replace(' ', "");
             let is_raised = tag.contains("vertical-align:super") && content.starts_with(|it: char| it.is_ascii_digit());
-            is_raised || tag.contains("display:none") || tag.contains("visibility:hidden") || chooses_symbols(&tag)
+            let is_hidden = tag.contains("display:none") || tag.contains("visibility:hidden");
+            is_raised || is_hidden || (chooses_symbols(&tag) && !is_bullet(at))
         })
 }
 
 /// Whether an HTML tag in lower case chooses a font of symbols.
 pub(super) fn chooses_symbols(tag: &str) -> bool {
     tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
-}
-
-/// Ends a cell of the row that begins at `row_start`.
-pub(super) fn add_cell_border(plain: &mut String, row_start: usize) {
-    plain.truncate(plain.trim_end().len().max(row_start));
-    *plain += CELL_BORDER;
 }
 
 /// Whether `raised` text would join the number `before` it, as 10³ would become 103.

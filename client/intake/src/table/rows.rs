@@ -49,6 +49,8 @@ pub(crate) struct Row {
     pub(super) is_unterminated: bool,
     /// The line looks like the rest of the value with which the row before it ends, and that value has no quotes.
     pub(super) may_continue: bool,
+    /// The row has more values than titles, and the separator after this column has a blank behind it, as in prose.
+    pub(super) cut_at: Option<usize>,
     pub(super) marks: Marks,
 }
 
@@ -93,8 +95,8 @@ impl Row {
         self.filled().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
     }
 
-    /// Whether the row is a total, a comment or a report's footer.
-    pub(super) fn is_footer(&self) -> bool {
+    /// Whether the row is a total, a comment or a report's footer. If it `may_be_prose`, its first word is not enough.
+    pub(super) fn is_footer(&self, may_be_prose: bool) -> bool {
         let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
         let Some(first) = self.filled().next() else { return false };
         let is_alone = self.filled().nth(1).is_none();
@@ -109,6 +111,6 @@ impl Row {
                 || is_among(FOOTER_WORDS, word)
                 || is_among(FOOTER_FILLERS, word)
         };
-        (is_alone && begins_so) || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
+        (is_alone && begins_so && !may_be_prose) || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
     }
 }

@@ -1,17 +1,20 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
-use super::packed::{CELL_BORDER, PICTURE, Plain, Reading, is_exponent};
+use super::layout::Grid;
+use super::packed::{BULLETS, PICTURE, Plain, Reading, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 use std::collections::BTreeSet;
 
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
+/// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
+const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
 /// The control words that the [first reading](crate::Record::first_reading) leaves out.
 #[rustfmt::skip]
-const SIGNS: [(&str, char); 12] = [
+const SIGNS: [(&str, char); 14] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
-    ("qmspace", ' '), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
+    ("qmspace", ' '), ("nestcell", '|'), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
 ];
 
 /// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
@@ -40,7 +43,7 @@ impl Fonts {
 
     /// Spaces and the bullet of a list look the same in every font.
     fn changes(&self, letter: char) -> bool {
-        self.of_symbols.contains(&self.current) && !letter.is_whitespace() && !"·•".contains(letter)
+        self.of_symbols.contains(&self.current) && !letter.is_whitespace() && !BULLETS.contains(&letter)
     }
 }
 
@@ -59,7 +62,9 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
-    let mut fonts = Fonts::default();
+    let (mut fonts, mut grid) = (Fonts::default(), Grid::default());
+    // Two tabs in a row skip a column.
+    let has_columns = rest.contains("\\tab\\tab") || rest.contains("\\tab \\tab");
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
         let mut is_unicode = false;
@@ -101,11 +106,17 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
                     _ => is_unicode && (has_other_skip || letter_of(word, number).is_none()),
                 };
                 // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
-                let is_symbol = word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with("SYMBOL");
-                if is_symbol || word == "shptxt" || (misleads && hidden_from.is_none()) {
+                let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
+                if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
+                    || UNREAD.contains(&word)
+                    || (misleads && hidden_from.is_none())
+                {
                     return Err(Fault::FormattedText);
                 }
-                if reading == Reading::Full && is_shown && add_sign(&mut plain, word) {
+                if reading == Reading::Full
+                    && is_shown
+                    && (add_sign(&mut plain, word, has_columns) || follow_table(&mut plain, word, &mut grid))
+                {
                     (differs, skips) = (true, false);
                     continue;
                 }
@@ -127,19 +138,30 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
 }
 
 /// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
-fn add_sign(plain: &mut String, word: &str) -> bool {
+fn add_sign(plain: &mut String, word: &str, has_columns: bool) -> bool {
     match word {
-        "cell" | "nestcell" => plain.push_str(CELL_BORDER),
-        "row" | "nestrow" => {
-            plain.truncate(plain.strip_suffix(CELL_BORDER).unwrap_or(plain).len());
-            plain.push('\n');
-        }
+        "tab" if has_columns => plain.push('\t'),
         // Word writes a picture twice, the second time for older readers.
-        "pict" | "shppict" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
+        "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
         _ => match SIGNS.iter().find(|(known, _)| *known == word) {
             Some((_, sign)) => plain.push(*sign),
             None => return false,
         },
+    }
+    true
+}
+
+/// Returns whether a control word belongs to the grid of a table.
+fn follow_table(plain: &mut String, word: &str, grid: &mut Grid) -> bool {
+    match word {
+        "trowd" | "intbl" if !grid.is_in_row() => grid.begin_cell(plain, 1, 1),
+        "cell" if grid.is_in_row() => grid.begin_cell(plain, 1, 1),
+        "row" => {
+            grid.drop_empty_cell(plain);
+            grid.end_row(plain);
+            plain.push('\n');
+        }
+        _ => return false,
     }
     true
 }

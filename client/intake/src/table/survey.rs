@@ -57,7 +57,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     let mut samples = first.split_off(at + 1);
     let header = &first[at];
     let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
-    samples.retain(|row| !row.is_footer() && !header::is_repeated(&headings, row));
+    samples.retain(|row| !row.is_footer(false) && !header::is_repeated(&headings, row));
     let samples = &samples[..];
     let kind = match header.fault {
         Some(fault) => Err(fault),

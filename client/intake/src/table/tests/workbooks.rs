@@ -83,12 +83,12 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
         ("Flex&atilde;o &quot;boa&quot;", "Flexão \"boa\"", "Flex&atilde;o &quot;boa&quot;"),
         (
             "<ol start=3><li><p>gelo</p><ul><li>à noite</ul></li><li>repouso</li></ol>",
-            "3. gelo\nà noite\n4. repouso",
+            "3. gelo\n- à noite\n4. repouso",
             "gelo\nà noite\nrepouso",
         ),
         (
             "<table><tr><th>Lado</th><th>D</th><th>E</th></tr><tr><td>Dor</td>\n<td></td><td><b>7</b></td></tr></table>",
-            "Lado | D | E\nDor | | 7",
+            "Lado | D | E\nDor |  | 7",
             "Lado  D  E\nDor\n7",
         ),
         (
@@ -96,7 +96,24 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
             "Alta[imagem não importada]\n<!-- x",
             "<head><style>p{}</style></head><!-- a > b -->\nAlta<o:p></o:p><img src='data:AA'>\n<!-- x",
         ),
-        (r"{\rtf1 Dor\cell\cell 7\cell\row Alta}", "Dor |  | 7\nAlta", "Dor  7 \nAlta"),
+        (r"{\rtf1\trowd Dor\par leve\cell\cell 7\cell\row Alta}", "Dor / leve |  | 7\nAlta", "Dor\nleve  7 \nAlta"),
+        (r"{\rtf1 Teste\tab D\tab E\par Dor\tab\tab +}", "Teste\tD\tE\nDor\t\t+", "Teste D E\nDor  +"),
+        (
+            "<table><tr><td rowspan=2>Ombro<td>Flex<td>90<tr><td>Abd<td>80<tr><td colspan='2'>Dor<td>7</table>",
+            "Ombro | Flex | 90\n| Abd | 80\n| Dor | 7",
+            "Ombro Flex 90\nAbd 80\nDor 7",
+        ),
+        (
+            "<ol><li data-list='bullet'>A</li><li>B</li><li class='ql-indent-1'>C</li><li>D</li><li data-list='unchecked'>E</li></ol>",
+            "A\n1. B\n- a. C\n2. D\n[ ] E",
+            "A\nB\nC\nD\nE",
+        ),
+        ("<ol type='I'><li value=14>A</li></ol><ul data-checked='true'><li>B</li></ul>", "xiv. A\n[x] B", "A\nB"),
+        (
+            "<p>Dor;febre;frio</p>\n<p>N&atilde;o est&aacute;</p>\n<p>a;b;c</p>",
+            "Dor;febre;frio\nNão está\na;b;c",
+            "Dor;febre;frio\nNão está\na;b;c",
+        ),
         ("{\\rtf1 Ver {\\*\\shppict{\\pict 89}}{\\nonshppict{\\pict 01}}}\0", "Ver [imagem não importada]", "Ver \0"),
         ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
         (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
@@ -130,6 +147,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}TENS 100 {\f1 m}s}",
         r"{\rtf1 Joelho{\footnote evitar carga}}",
+        r"{\rtf1 Gestante {\field{\*\fldinst FORMCHECKBOX}{\fldrslt}}}",
         r"{\rtf1 Joelho{\shp{\*\shpinst{\shptxt evitar carga}}}}",
         r"{\rtf1 Flex\'e3o do joe",
         r"{\rtf1\ansi Flex\'c6o do p\'82}",
@@ -145,6 +163,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\ansi\ansicpg1250 Press\u227\'61o}",
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}{\f1\'b7\tab}Gelo}",
         "<p>Usa <s>dipirona</s></p>",
+        "<p><span style='font-family:Symbol'><span>·<span> </span></span></span>Gelo</p>",
     ] {
         assert_eq!(note(cell), note("Texto simples"), "{cell}");
     }
