@@ -178,6 +178,8 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
     tool(&world.network, &THREE, 0, "", &attach).await;
     fs::remove_dir_all(&folder).unwrap();
     warning(&world, "centro", 2330).await;
+    // An installed node may write only within its data directory.
+    assert!(world.network.node("centro").data_dir().join("archive.mark").exists());
     archive(&world, "a new period", |archive| archive.periods.first().is_some_and(|it| it.from_ms > before[0].from_ms))
         .await;
     tool(&world.network, &THREE, 0, "", &attach).await;
