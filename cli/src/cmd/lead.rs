@@ -195,8 +195,11 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
     let is_back = wait_for(&cluster, Duration::from_secs(wait), works).await;
     let (facts, changed) = wanted.send(&cluster).await?;
     if !is_back {
-        let why = text!("lead-not-back", node, seconds = wait).to_string();
-        return Err(Failure::Guard { code: code::NOT_BACK, why, help: None });
+        let why = match network(&cluster).await {
+            Ok(now) if now.can_rely_on(node_id) => text!("lead-web-app-not-back", node, seconds = wait),
+            _ => text!("lead-not-back", node, seconds = wait),
+        };
+        return Err(Failure::Guard { code: code::NOT_BACK, why: why.to_string(), help: None });
     }
     session.out.report(&Facts { action: "maintenance_stop", ..facts }.view(session.out.lang, changed))?;
     Ok(Exit::Done)

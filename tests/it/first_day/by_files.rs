@@ -136,7 +136,10 @@ fn an_expired_answer_is_refused(site: &Site) {
         refused(site, "jardins", &format!("{later} {}", take("jardins")), 1, "the answer expired");
         site.run("centro", "cp ../jardins.answer ../later.answer");
         let signing = add("jardins", "jardins", "").replace("jardins.answer", "later.answer");
+        site.run("centro", "cp -r /media/autoridade/answers ../answers");
         let renewed = document(site, "centro", &format!("{later} {signing}"));
+        // The CA drive must not keep an answer from the future.
+        site.run("centro", "cp ../answers/* /media/autoridade/answers");
         assert_eq!((&renewed["changed"], &renewed["new_member"]["node_id"]), (&true.into(), &2.into()));
     }
 }
@@ -162,7 +165,8 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     let replace = |machine| add(machine, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
     refused(&site, "centro", &replace("jardins"), 2, "jardins has joined with this request");
     let with_new_answer = replace("jardins").replace("jardins.answer", "outra.answer");
-    refused(&site, "centro", &with_new_answer, 2, "has been answered for node 3");
+    refused(&site, "centro", &with_new_answer, 2, "jardins has joined with this request");
+    site.until("centro", &add("jardins", "jardins", "--timeout 1"), 11, "--request");
     let lost_address = site.address("jardins");
     let asking = request(&mut site, "errado", "cofre", "--off-site").replace(&site.address("errado"), &lost_address);
     site.run("errado", &asking);
@@ -178,11 +182,14 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
         (signed["changed"].as_bool().unwrap(), signed["new_member"]["node_id"].as_u64().unwrap())
     };
     assert_eq!([sign(&site), sign(&site)], [(true, 4), (false, 4)]);
+    fs::remove_file(site.path("novo.answer")).unwrap();
+    assert_eq!(sign(&site), (true, 4), "a lost answer is written again");
     install(&mut site, "novo", &take("novo"));
     assert_eq!(document(&site, "centro", "plantao member add jardins")["new_member"]["voter"], true);
     assert_eq!(sign(&site), (false, 4));
     site.until("centro", "plantao member show 3 -o json", 0, "\"standing\": \"removed\"");
     assert_eq!((sign(&site), node_count(&site)), ((false, 4), 4));
+    refused(&site, "centro", &with_new_answer, 2, "node 3, which has left");
     // The repeated command must not take the new node for the one that leaves.
     site.run("centro", "! grep 'pki revoke' said.txt");
     let certificates = site.run("centro", "plantao pki list --lang en");

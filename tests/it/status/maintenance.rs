@@ -44,7 +44,7 @@ fn the_leader_is_serviced_and_only_its_absence_is_silenced() {
     assert_eq!(recipients(&site, "centro"), "");
 
     // A server whose web app has not come back is not in service.
-    site.until(OFFICE, "plantao maintenance stop jardins --wait 1s --yes", 10, "PLT-9049");
+    site.until(OFFICE, "plantao maintenance stop jardins --wait 1s --yes", 10, "o sistema web de jardins");
 
     // The maintenance of a server that does not come back ends all the same.
     site.until(OFFICE, &start("cofre"), 0, "");

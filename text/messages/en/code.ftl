@@ -312,7 +312,7 @@ code-NOTHING_STAGED = no membership change is staged
     .why = only versions up to 0.4.0 stage changes.
 
 code-REPLACEMENT_UNDER_WAY = another node is taking the place of this one already
-    .fix = wait until it has caught up, or remove it: plantao member diff
+    .fix = wait until it has caught up, or find its id with plantao member list, and run plantao member remove ID --reason TEXT
     .why = a node has joined as the replacement of this one and is still copying the data.
 
 code-LEVEL_TOO_LOW = this feature needs a newer data format than the cluster uses

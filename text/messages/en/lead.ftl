@@ -53,6 +53,7 @@ lead-node-maintained = MAINTENANCE of { $node } until { $until }: it does not le
 lead-may-switch-off = You can switch { $node } off now.
 lead-not-moved = { $node } is under maintenance, but no other node has taken the leadership yet
 lead-node-returns = Wait until { $node } has caught up, and end its maintenance
+lead-web-app-not-back = the web app of { $node } did not answer within { $seconds } s
 lead-not-back = { $node } was not back after { $seconds } s
 lead-scheduled-line = Switchover scheduled: { $to }, { $at }
 lead-schedule-missed = ▲ The scheduled switchover did not happen: { $to }, { $at } → plantao switchover cancel

@@ -337,7 +337,7 @@ code-NOTHING_STAGED = não há mudança de membros preparada
     .why = só versões até a 0.4.0 preparam mudanças.
 
 code-REPLACEMENT_UNDER_WAY = outro nó já está entrando no lugar deste
-    .fix = espere ele ficar em dia ou remova-o: plantao member diff
+    .fix = espere ele ficar em dia ou veja o número dele em plantao member list e execute plantao member remove NÚMERO --reason TEXTO
     .why = um nó entrou no cluster como substituto deste e ainda está copiando os dados.
 
 code-LEVEL_TOO_LOW = o cluster ainda não concluiu a atualização de que isto precisa

@@ -53,6 +53,7 @@ lead-node-maintained = MANUTENÇÃO de { $node } até { $until }: ele não lider
 lead-may-switch-off = Você já pode desligar { $node }.
 lead-not-moved = { $node } está em manutenção, mas nenhum outro nó assumiu a liderança ainda
 lead-node-returns = Esperar { $node } ficar em dia e encerrar a manutenção dele
+lead-web-app-not-back = o sistema web de { $node } não respondeu em { $seconds } s
 lead-not-back = { $node } não voltou em { $seconds } s
 lead-scheduled-line = Troca de líder agendada para { $at }: { $to }
 lead-schedule-missed = ▲ A troca de líder agendada para { $at } não aconteceu ({ $to }) → plantao switchover cancel

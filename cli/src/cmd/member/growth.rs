@@ -27,14 +27,10 @@ pub(super) fn member_named<'a>(members: &'a GetMembersResponse, name: &str) -> O
     members.nodes.iter().rfind(|node| node.standing() != Standing::Removed && node.name == name)
 }
 
-/// Finishes `member add` for a node that has joined earlier. A member that stays silent may have lost its disk, so it is no
-/// success.
+/// Finishes `member add` for a node that has joined earlier.
 pub(super) async fn confirm_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
     let name = node.name.as_str();
-    let Some(caught_up) = try_catching_up(node.node_id, name, session.patience(), session).await? else {
-        let why = text!("install-member-is-silent", name, node = node.node_id).to_string();
-        return Err(Failure::Differs { why, remedy: text!("cli-node-name", name).to_string() });
-    };
+    let caught_up = caught_up_again(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
     let (members, has_promoted) =
         choose_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
@@ -71,6 +67,18 @@ pub(super) async fn caught_up(
     session: &Session,
 ) -> Result<(AdminNode, GetMembersResponse), Failure> {
     try_catching_up(id, name, SILENCE_MAX, session).await?.ok_or_else(|| silent(id))
+}
+
+/// Waits for a node that has joined earlier. One that stays silent may have lost its disk, so it is no success.
+pub(super) async fn caught_up_again(
+    node: &NodeStanding,
+    session: &Session,
+) -> Result<(AdminNode, GetMembersResponse), Failure> {
+    let name = node.name.as_str();
+    try_catching_up(node.node_id, name, session.patience(), session).await?.ok_or_else(|| Failure::Differs {
+        why: text!("install-member-is-silent", name, node = node.node_id).to_string(),
+        remedy: text!("cli-node-name", name).to_string(),
+    })
 }
 
 /// Copying may take hours, so the wait ends with `None` only once the leader has missed the node for `silence_max`.

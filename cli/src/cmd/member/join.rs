@@ -264,12 +264,13 @@ async fn by_files(
     let stays = |node: &NodeStanding| matches!(node.standing(), Standing::Voter | Standing::Learner);
     let oldest = members.nodes.iter().find(|node| node.name == args.old && stays(node));
     let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
-    let is_done = files.answered_node().is_some_and(|new| new == old.node_id || !stays(old));
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
+    let answered_node = files.answered_node(authority);
+    let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
     let country = args.country.or(files.applicant.country.parse().ok());
     let country = country.choose(&old.name, question(session), session).await?;
-    refuse_mistake(&files, old, members)?;
+    refuse_mistake(&files, answered_node, old, members)?;
     if is_done {
         let admission = Admission { session, authority, name, place: Place::New { keyed: old.keyed }, country };
         return request::run(&admission, files, lifetime).await;
@@ -286,12 +287,16 @@ async fn by_files(
 }
 
 /// Refuses the files with which a lost server once joined, and a request that was meant to replace another node.
-fn refuse_mistake(files: &Files, old: &NodeStanding, members: &GetMembersResponse) -> Result<(), Failure> {
+fn refuse_mistake(
+    files: &Files,
+    answered_node: Option<u64>,
+    old: &NodeStanding,
+    members: &GetMembersResponse,
+) -> Result<(), Failure> {
     let address = &files.applicant.peer_address;
     let is_meant = |node: &&NodeStanding| node.member && node.peer_address == *address && !answers(members, node);
     let why = if !answers(members, old) {
-        (old.voter && files.answered_node() == Some(old.node_id))
-            .then(|| text!("install-request-is-used", name = old.name))
+        (old.voter && answered_node == Some(old.node_id)).then(|| text!("install-request-is-used", name = old.name))
     } else {
         let meant =
             members.nodes.iter().find(is_meant).filter(|node| old.peer_address != *address && node.name != old.name);

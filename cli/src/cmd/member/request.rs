@@ -1,8 +1,7 @@
 //! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
-//! The answer file also shows which key a node id belongs to. With it, a repeated command tells the same server from one that was
-//! wiped and asks again under the same name. The CA drive keeps each certificate that it has issued for a request, so that the
-//! request of a lost server cannot get a second node id.
+//! The CA drive keeps each answer, which shows the key that a node id belongs to. So a repeated command tells the same server
+//! from one that was wiped and asks again under the same name, and no request gets a second node id.
 
 use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
@@ -13,7 +12,7 @@ use crate::input;
 use crate::repeat::Differences;
 use clap::Args;
 use plantao_client::identity::Identity;
-use plantao_client::pki::{JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in};
+use plantao_client::pki::{Authority, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in};
 use plantao_client::transport::unix_seconds;
 use plantao_message::text;
 use plantao_proto::admin::v1::{AcceptApplicantRequest, Applicant};
@@ -27,8 +26,8 @@ use std::time::{Duration, SystemTime};
 
 /// A request or an answer has a few KiB, and fifty members add less than 20.
 const FILE_BYTES_MAX: u64 = 256 << 10;
-/// The folder on the CA drive with the certificates of the answered requests.
-const ANSWERED: &str = "answered";
+/// The folder of the answers on the CA drive.
+const ANSWERS: &str = "answers";
 
 #[derive(Debug, Args)]
 pub(super) struct FileArgs {
@@ -76,16 +75,21 @@ impl FileArgs {
 
 impl Files {
     /// Returns the node id that an earlier run has given to this request.
-    pub(super) fn answered_node(&self) -> Option<u64> {
-        let answer = self.earlier.as_ref()?;
-        let is_own = certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem);
-        answer.joined.as_ref().filter(|_| is_own).map(|joined| joined.node_id)
+    pub(super) fn answered_node(&self, authority: &Authority) -> Option<u64> {
+        Some(self.kept_answer(authority)?.joined?.node_id)
+    }
+
+    fn kept_answer(&self, authority: &Authority) -> Option<ApplyResponse> {
+        let files = fs::read_dir(authority.directory().join(ANSWERS)).ok()?.flatten();
+        let mut answers = files.filter_map(|file| ApplyResponse::from_text(&fs::read(file.path()).ok()?));
+        answers.find(|answer| certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem))
     }
 }
 
 pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Duration) -> Result<Exit, Failure> {
     let Admission { session, authority, name, .. } = admission;
     compare(admission, &files)?;
+    let kept = files.kept_answer(authority);
     let (Files { node, applicant, out, earlier, .. }, lang) = (files, session.out.lang);
     let (cluster, _) = session.admin()?;
     let (leader, members) = leader(&cluster).await?;
@@ -98,7 +102,6 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
 
     let member = growth::member_named(&members, name.as_str());
-    let identity = |id| Identity::Node { cluster: authority.cluster().clone(), id }.to_string();
     let issued = |pem: &str| authority.record_of(pem.as_bytes()).ok().flatten();
     let new_node = Identity::NewNode { cluster: authority.cluster().clone(), name: name.clone() };
     let holder = earlier.as_ref().and_then(|answer| issued(&answer.new_node_certificate_pem));
@@ -106,16 +109,21 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
         let why = text!("install-not-overwritten", file = out).to_string();
         return Err(Failure::BadValue { field: "--answer", why });
     }
-    let earlier = earlier.zip(member).filter(|(answer, member)| {
-        certifies(answer.certificate_pem.as_bytes(), &applicant.request_pem)
-            && issued(&answer.certificate_pem).is_some_and(|record| record.identity == identity(member.node_id))
-    });
-    let has_started = earlier.as_ref().is_some_and(|(_, member)| member.voter || answers(&members, member));
-    let answered = authority.directory().join(ANSWERED);
-    let (id, mut answer) = match earlier {
-        Some((answer, member)) => (member.node_id, answer),
-        None => {
-            refuse_answered(&answered, &applicant)?;
+    let kept_id = kept.as_ref().and_then(|answer| answer.joined.as_ref()).map(|joined| joined.node_id);
+    let member = member.filter(|member| Some(member.node_id) == kept_id);
+    let has_started = member.is_some_and(|member| member.voter || answers(&members, member));
+    let (id, mut answer) = match (kept_id.zip(kept), member) {
+        (Some((node, _)), None) => {
+            let why = text!("install-request-is-spent", node).to_string();
+            return Err(Failure::BadValue { field: "--request", why });
+        }
+        (Some(kept), Some(member)) => {
+            if has_started && !answers(&members, member) {
+                growth::caught_up_again(member, session).await?;
+            }
+            kept
+        }
+        (None, _) => {
             let (applicant_sent, node) = (Some(applicant.clone()), node.encode_to_vec().into());
             let request = AcceptApplicantRequest { applicant: applicant_sent, node, ..Default::default() };
             let (id, mut answer) = admission.assign_id(request, None).await?;
@@ -133,10 +141,13 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
         let signed =
             authority.answer(&applicant.request_pem, &Request { identity: new_node, names: Vec::new(), terms }, now)?;
         (answer.new_node_certificate_pem, expiry) = (signed.certificate_pem, Some(signed.record.not_after));
-        write(&out, &answer.to_text())?;
-        write(&answered.join(format!("{id}.crt")), &answer.certificate_pem)?;
+        write(&authority.directory().join(ANSWERS).join(format!("{id}.answer")), &answer.to_text())?;
     }
-    let changed = admission.record(&applicant, id, &answer).await? | is_due;
+    let is_missing = earlier.as_ref() != Some(&answer);
+    if is_missing {
+        write(&out, &answer.to_text())?;
+    }
+    let changed = admission.record(&applicant, id, &answer).await? | is_missing;
 
     let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
     let mut report = growth::report(id, &super::leader(&cluster).await?.1);
@@ -172,14 +183,6 @@ fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Re
     }
     admission.country.iter().for_each(|country| differences.compare("--country", &node.country, country));
     differences.refuse_value("--request")
-}
-
-fn refuse_answered(folder: &Path, applicant: &Applicant) -> Result<(), Failure> {
-    let is_its = |file: &PathBuf| certifies(&fs::read(file).unwrap_or_default(), &applicant.request_pem);
-    let mut files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let Some(file) = files.find(is_its) else { return Ok(()) };
-    let why = text!("install-request-is-answered", node = file.file_prefix().unwrap_or_default().display());
-    Err(Failure::BadValue { field: "--request", why: why.to_string() })
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Failure> {
