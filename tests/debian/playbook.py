@@ -96,7 +96,10 @@ class Site:
         }
         path = f"{work}/cli/usr/bin:{Path(sys.executable).parent}:/usr/sbin:/usr/bin"
         self.environment = {"HOME": str(work), "PATH": path, "LANG": "C.UTF-8"}
-        self.environment |= {"ANSIBLE_HOME": str(work / "ansible"), "ANSIBLE_VERBOSITY": "3"}
+        self.environment |= {
+            "ANSIBLE_HOME": str(work / "ansible"),
+            "ANSIBLE_VERBOSITY": "3",
+        }
 
     def boot(self, name: str) -> None:
         """Starts a server with an empty disk."""
@@ -112,7 +115,9 @@ class Site:
         start = f"""echo $$ >{cgroup}/cgroup.procs; exec systemd-nspawn --quiet --boot \
             --directory {root} --machine {name} --register no --keep-unit --console passive \
             --link-journal no --resolv-conf off --network-namespace-path /run/netns/{name}"""
-        self.containers[name] = subprocess.Popen(["sh", "-ec", start], stdin=subprocess.DEVNULL)
+        self.containers[name] = subprocess.Popen(
+            ["sh", "-ec", start], stdin=subprocess.DEVNULL
+        )
         until(f"ssh on {name}", lambda: self.on(name, "true").returncode == 0)
 
     def switch_off(self, name: str) -> None:
@@ -130,12 +135,15 @@ class Site:
             self.switch_off(name)
         remove = ["find", str(self.cgroup), "-depth", "-type", "d", "-delete"]
         until(
-            "the containers to end", lambda: not subprocess.call(remove, stderr=subprocess.DEVNULL)
+            "the containers to end",
+            lambda: not subprocess.call(remove, stderr=subprocess.DEVNULL),
         )
 
     def on(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
         ssh = ["ssh", *self.ssh.split(), f"root@10.9.0.{NUMBERS[name]}", command]
-        return subprocess.run(ssh, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run(
+            ssh, stdin=subprocess.DEVNULL, capture_output=True, text=True
+        )
 
     def ask(self, command: str) -> Any:
         words = ["plantao", "--output", "json", *command.split()]
@@ -184,18 +192,27 @@ class Site:
 def check_cluster(site: Site) -> None:
     members = site.ask("member list --all")
     names = [member["name"] for member in members["members"]]
-    assert (names, members["voters"]) == (["centro", "cofre", "jardins", "moema"], 3), members
+    assert (names, members["voters"]) == (["centro", "cofre", "jardins", "moema"], 3), (
+        members
+    )
     locks = {lock["name"]: lock["state"] for lock in site.ask("lock status")["locks"]}
     assert locks == dict.fromkeys(UNITS, "locked"), locks
     assert len(site.ask("room list")["rooms"]) == 4
-    assert {person["login"] for person in site.ask("person list")["people"]} == {"renata", "paulo"}
+    assert {person["login"] for person in site.ask("person list")["people"]} == {
+        "renata",
+        "paulo",
+    }
     assert any(copy["restorable"] for copy in site.ask("backup status")["copies"])
     assert (site.work / "mails").read_text().count("MESSAGE FOLLOWS") >= len(names)
     for unit in UNITS:
         code = f"/dev/shm/{unit}"
         typed = next(site.secrets.glob(f"unlock-code-{unit}*")).read_text().strip()
-        check = f"echo {typed} >{code}; plantaod lock card --card-file {code} && rm {code}"
-        assert site.on(unit, check).returncode == 0, f"the unlock code of {unit} is wrong"
+        check = (
+            f"echo {typed} >{code}; plantaod lock card --card-file {code} && rm {code}"
+        )
+        assert site.on(unit, check).returncode == 0, (
+            f"the unlock code of {unit} is wrong"
+        )
 
     def count_scraped() -> int:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -206,17 +223,44 @@ def check_cluster(site: Site) -> None:
     until("Prometheus", lambda: count_scraped() == len(names))
 
 
+def faults(site: Site) -> set[str]:
+    return {item["kind"] for item in site.ask("todo")["items"] if item["fault"]}
+
+
+def check_frozen_programs_return(site: Site) -> None:
+    """systemd restarts a frozen node and a frozen web app, and the cluster then has no fault."""
+    services = "plantaod plantao-web"
+    site.on("moema", f"systemctl kill --kill-whom main --signal STOP {services}")
+    restarts = f"systemctl show --value --property NRestarts {services}"
+    until(
+        "the watchdog", lambda: site.on("moema", restarts).stdout.split() == ["1", "1"]
+    )
+    until("a cluster without faults", lambda: not faults(site))
+
+
+def check_wrong_web_settings_are_a_fault(site: Site) -> None:
+    site.on("jardins", "echo PLANTAO_WEB_HTTPS=443 >>/etc/plantao/web.env")
+    until("the fault", lambda: faults(site) == {"page-would-not-start"})
+    site.on("jardins", "sed -i '$d' /etc/plantao/web.env")
+
+
 def check_no_secret_is_left(site: Site) -> None:
     files = [site.secrets / "recovery-key", *site.secrets.glob("unlock-code-*")]
     secrets = [file.read_text().strip() for file in files]
-    links = [json.loads(file.read_text())["link"] for file in site.secrets.glob("link-*")]
+    links = [
+        json.loads(file.read_text())["link"] for file in site.secrets.glob("link-*")
+    ]
     assert len(secrets) == 1 + len(UNITS) and links
     assert not any(secret in site.log for secret in secrets + links)
     patterns = " ".join(f"-e {secret}" for secret in secrets)
     places = "/etc /root /run /tmp /var/tmp /var/log /var/lib/plantao* /media /dev/shm"
     for name in [*UNITS, "cofre"]:
-        search = f"grep -rlsF -D skip {patterns} {places}; find {places} -name 'root-*.key'"
-        found = site.on(name, f"{search}; journalctl | grep -F {patterns}; echo searched").stdout
+        search = (
+            f"grep -rlsF -D skip {patterns} {places}; find {places} -name 'root-*.key'"
+        )
+        found = site.on(
+            name, f"{search}; journalctl | grep -F {patterns}; echo searched"
+        ).stdout
         assert found == "searched\n", f"{name}: {found}"
 
 
@@ -241,6 +285,8 @@ def main() -> None:
         assert site.succeed() == 0, "the second run has changed something"
         check_cluster(site)
         check_no_secret_is_left(site)
+        check_wrong_web_settings_are_a_fault(site)
+        check_frozen_programs_return(site)
 
         site.wipe("moema")
         site.fail("plantao member replace moema")

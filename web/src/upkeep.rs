@@ -21,7 +21,7 @@ pub(crate) async fn report_until_restart(app: &App) {
     let checking = async {
         loop {
             sleep(start_check.pause()).await;
-            let _ = rehearse(&start_check).await;
+            let _ = rehearse(app, &start_check).await;
         }
     };
     tokio::select! {
@@ -57,8 +57,9 @@ async fn report(app: &App, start_check: &StartCheck) {
     }
 }
 
-async fn rehearse(start_check: &StartCheck) -> Result<(), String> {
-    let result = program::rehearse().await;
+async fn rehearse(app: &App, start_check: &StartCheck) -> Result<(), String> {
+    let variables = app.options.settings.as_deref().and_then(|file| program::read_variables(file).ok());
+    let result = program::rehearse(variables.unwrap_or_default()).await;
     if let Some(why) = start_check.note(&result) {
         crate::log(format_args!("warning: this web app would not start again: {why}"));
     }
@@ -66,7 +67,7 @@ async fn rehearse(start_check: &StartCheck) -> Result<(), String> {
 }
 
 async fn prepare_restart(app: &App, start_check: &StartCheck) -> Result<(), Text> {
-    rehearse(start_check).await.map_err(Text::Literal)?;
+    rehearse(app, start_check).await.map_err(Text::Literal)?;
     // A form in flight may start an import, so the check for imports comes after this wait.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }

@@ -5,6 +5,7 @@ use super::ConfigArguments;
 use plantao_client::process::program::{self, StartCheck};
 use plantao_node_app::config::Config;
 use plantao_node_services::processes::RestartOrder;
+use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -26,7 +27,7 @@ pub(super) async fn agreed(
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
         let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
-        let answer = program::rehearse().await.and_then(ports);
+        let answer = program::rehearse(BTreeMap::new()).await.and_then(ports);
         if let Some(why) = start_check.note(&answer) {
             warn!(why, "this node would not start again");
         }

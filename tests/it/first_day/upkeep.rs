@@ -144,8 +144,10 @@ fn a_relay_that_has_just_started_calls_no_unit_silent(site: &mut Site) {
 }
 
 fn a_web_app_that_would_not_start_again_is_a_fault(site: &Site) {
-    for file in ["web/web.crt", "web/browser.json"] {
-        site.run("centro", &format!("cp {file} kept && : >{file}"));
+    for (file, damage) in
+        [("web/web.crt", ": >"), ("web/browser.json", ": >"), ("web.env", "echo PLANTAO_WEB_HTTPS=443 >>")]
+    {
+        site.run("centro", &format!("cp {file} kept && {damage}{file}"));
         assert_eq!(restart(site, "centro --page", 6), ["refused"]);
         site.until(OFFICE, "plantao status --check", 4, "não iniciaria de novo");
         site.run("centro", &format!("cp kept {file}"));

@@ -1,10 +1,11 @@
 //! Restarts a process by `exec` of the program that is installed at its path. The process keeps its pid, its arguments and its
 //! sandbox, so this works with or without a supervisor.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,13 +30,21 @@ pub fn is_outdated() -> bool {
     matches!((identity(path()), identity("/proc/self/exe".into())), (Ok(installed), Ok(own)) if installed != own)
 }
 
-/// Runs the installed program with this one's arguments and `--check`.
+/// Reads the variables of a service's `EnvironmentFile`. Of two lines for one variable, the last one counts.
+pub fn read_variables(file: &Path) -> io::Result<BTreeMap<String, String>> {
+    let text = std::fs::read_to_string(file)?;
+    let lines = text.lines().filter(|line| !line.trim_start().starts_with(['#', ';']));
+    let variable = |(name, value): (&str, &str)| (name.trim().into(), value.trim().trim_matches(['"', '\'']).into());
+    Ok(lines.filter_map(|line| line.split_once('=')).map(variable).collect())
+}
+
+/// Runs the installed program with this one's arguments, `--check` and these further variables.
 ///
 /// # Errors
 /// The installed program would not start. The text gives the reason.
-pub async fn rehearse() -> Result<(), String> {
+pub async fn rehearse(variables: BTreeMap<String, String>) -> Result<(), String> {
     let mut command = tokio::process::Command::from(command());
-    let running = command.arg("--check").stdin(Stdio::null()).kill_on_drop(true).output();
+    let running = command.arg("--check").envs(variables).stdin(Stdio::null()).kill_on_drop(true).output();
     let ended = tokio::time::timeout(REHEARSAL_TIME_MAX, running).await.unwrap_or_else(|late| Err(late.into()));
     let why = match ended {
         Ok(output) if output.status.success() => return Ok(()),

@@ -89,7 +89,6 @@ pub(crate) fn member(
         name: member.member.name.clone(),
         site: text(|node| &node.site),
         country: text(|node| &node.country),
-        medium: text(|node| &node.medium),
         peer_address: member.member.peer_address.clone(),
         role: node_role(leader == Some(member.id), member.voter, leader.is_some()).into(),
         keyed: member.member.keyed,
@@ -100,6 +99,7 @@ pub(crate) fn member(
         clock_uncertainty_ms: member
             .clock
             .map(|clock| u64::try_from(clock.uncertainty.as_millis()).unwrap_or(u64::MAX)),
+        medium: String::new(),
         disk_fails: false,
         is_locked: false,
         may_hold_old_keys: false,

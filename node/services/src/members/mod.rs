@@ -22,12 +22,18 @@ pub use plan::{Pending, Plan, Step, Wait};
 pub use reconcile::{Forecast, Members, Order};
 pub use settings::MemberSettings;
 
-use plantao_domain::NodeId;
 use plantao_domain::cluster::NodeDescription;
+use plantao_domain::{NodeId, View, ViewFault, rows};
 use plantao_node_raft::consensus::Status;
 
 /// Returns a node's current peer address. Raft's membership follows a node that moves; its row keeps the original address.
 pub fn peer_address(status: &Status, node: NodeId, joined: &NodeDescription) -> String {
     let member = status.member(node.0).map(|member| &member.member.peer_address);
     member.unwrap_or(&joined.peer_address).clone()
+}
+
+/// Returns the kind of disk that a node has declared last. It declares one when it joins, and again with its image directory.
+pub(crate) fn medium(view: &dyn View, node: NodeId) -> Result<String, ViewFault> {
+    let registered = rows::store(view, node)?.map(|store| store.medium);
+    Ok(registered.or(rows::node(view, node)?.map(|row| row.description.medium)).unwrap_or_default())
 }

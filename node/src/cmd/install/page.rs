@@ -7,11 +7,12 @@ use crate::cmd::key_box::KeyBox;
 use anyhow::Context as _;
 use plantao_client::config::Ports;
 use plantao_client::pki::{KeyRequest, SubjectName};
+use plantao_client::process::program::read_variables;
 use plantao_client::transport::CredentialsPaths;
 use plantao_message::text;
 use plantao_node_store::storage::fs::{create_dir_durably, write_durably};
-use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -41,7 +42,9 @@ impl Page<'_> {
             settings.push(("PLANTAO_WEB_INSIDE", "local,own-ipv6".to_owned()));
         }
         let lines: String = settings.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
-        Ok(write_durably(&self.settings_file(), lines.as_bytes())?)
+        write_durably(&self.settings_file(), lines.as_bytes())?;
+        // It holds no secret, and the web app reads it to check that it would start again.
+        Ok(std::fs::set_permissions(self.settings_file(), std::fs::Permissions::from_mode(0o644))?)
     }
 
     pub(super) fn write_certificate(&self, certificate: &str, roots: &str) -> anyhow::Result<()> {
@@ -62,9 +65,8 @@ impl Page<'_> {
             self.console.say(text!("install-page-missing"));
             return Ok(());
         };
-        let text = std::fs::read_to_string(self.settings_file())?;
-        let settings: BTreeMap<&str, &str> = text.lines().filter_map(|line| line.split_once('=')).collect();
-        let setting = |name: &str| settings.get(name).copied().unwrap_or_default();
+        let settings = read_variables(&self.settings_file())?;
+        let setting = |name: &str| settings.get(name).map_or("", String::as_str);
         let listener = |name: &str| setting(name).parse::<SocketAddr>().with_context(|| format!("web.env: {name}"));
         let (http, https) = (listener("PLANTAO_WEB_HTTP")?, listener("PLANTAO_WEB_HTTPS")?);
         let mut started = if service::is_under_systemd(self.config_file) {
@@ -72,7 +74,9 @@ impl Page<'_> {
         } else {
             service::check_free(&[http, https])?;
             let (service, _, log) = self.places()?;
-            let process = service.spawn(Command::new(program).envs(&settings), &log)?;
+            let mut command = Command::new(program);
+            let process =
+                service.spawn(command.envs(&settings).env("PLANTAO_WEB_SETTINGS", self.settings_file()), &log)?;
             self.console.say(text!("install-page-process", process = process.id(), log = log.display()));
             Started::Process { process, log }
         };
@@ -115,10 +119,7 @@ impl Page<'_> {
     }
 
     fn path(&self, setting: &str) -> Option<PathBuf> {
-        let text = std::fs::read_to_string(self.settings_file()).ok()?;
-        text.lines()
-            .rev()
-            .find_map(|line| Some(line.strip_prefix(setting)?.strip_prefix('=')?.trim().trim_matches('"').into()))
+        read_variables(&self.settings_file()).ok()?.remove(setting).map(PathBuf::from)
     }
 
     pub(super) fn settings_file(&self) -> PathBuf {

@@ -229,7 +229,6 @@ impl Cluster {
     ) -> Result<Self, Error> {
         let (consensus, claims, condition) = (requests.consensus(), &about.claims, outages.condition());
         let (links, nodes) = (links::known(consensus, status), requests.nodes()?);
-        let stores = rows::stores(requests.view(), None, PAGE_ROWS_MAX)?;
         let ids = status.members.iter().map(|member| member.id);
         let low_disks = BTreeSet::from_iter(consensus.disk_space().low(status.node, ids, Instant::now()));
         let member = |one: &MemberStatus| {
@@ -238,14 +237,13 @@ impl Cluster {
                 (claims.signs(status, one.id), consensus.reachability().silent_for(one.id).is_some());
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
-            let store = stores.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| row);
             let keeps_up = signs.is_none_or(|signs| signs.has(Sign::Stores));
             Ok::<_, Error>(Member {
                 id: one.id,
                 name: one.member.name.clone(),
                 address: one.member.peer_address.clone(),
                 site: description.map(|it| it.site.clone()).unwrap_or_default(),
-                medium: store.map(|it| &it.medium).or(description.map(|it| &it.medium)).cloned().unwrap_or_default(),
+                medium: crate::members::medium(requests.view(), NodeId(one.id))?,
                 is_voter: one.voter,
                 is_heard: signs.is_some(),
                 is_sound: answers && !consensus.cannot_store(one.id),
