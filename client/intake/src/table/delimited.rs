@@ -230,6 +230,8 @@ struct Records<'a> {
     reread_bytes: usize,
     /// The number of values of the last row, if the last of them has no quotes and so may go on in the next line.
     open_values: Option<usize>,
+    /// A blank has followed a separator in the last row.
+    was_spaced: bool,
 }
 
 impl<'a> Records<'a> {
@@ -254,7 +256,7 @@ impl<'a> Records<'a> {
         let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
         let mut values = csv::ByteRecord::new();
         splitter.read_byte_record(&mut values)?;
-        Ok(Self { lines, dialect, splitter, values, reread_bytes: 0, open_values: None })
+        Ok(Self { lines, dialect, splitter, values, reread_bytes: 0, open_values: None, was_spaced: false })
     }
 
     fn next_row(&mut self) -> io::Result<Option<Row>> {
@@ -293,11 +295,13 @@ impl<'a> Records<'a> {
             return false;
         }
         let width = self.dialect.width;
+        let is_unlike_a_row = scan.values < width || !(self.was_spaced || first.bytes.iter().any(u8::is_ascii_digit));
         // Excel fills a short row with separators, also that of a title such as "MARÇO 2025".
         let mut filled = first.bytes.split(|byte| *byte == self.dialect.separator);
         let is_filled_up = filled.next().is_some_and(|text| text.split(u8::is_ascii_whitespace).count() > 2)
             && filled.all(<[u8]>::is_empty);
-        let is_prose = is_filled_up || (scan.values < width && self.dialect.count_values(&first.bytes) == 1);
+        let is_prose = is_filled_up || (is_unlike_a_row && self.dialect.count_values(&first.bytes) == 1);
+        self.was_spaced = scan.cut_at.is_some();
         let joined = self.open_values.map(|open| if is_prose { open } else { open + scan.values - 1 });
         let joined = joined.filter(|joined| is_prose || (scan.values < width && *joined == width));
         self.open_values = (scan.state == State::Plain).then(|| joined.unwrap_or(scan.values));

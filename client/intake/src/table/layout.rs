@@ -11,6 +11,8 @@ pub(super) struct Grid {
     starts: Vec<usize>,
     /// For each column, how many rows a merged cell still covers.
     covered: Vec<u32>,
+    /// The number of further columns that the open cell covers.
+    wider_by: u32,
 }
 
 impl Grid {
@@ -18,15 +20,39 @@ impl Grid {
         !self.starts.is_empty()
     }
 
-    /// Begins a cell at the end of `plain`. The places that a merged cell covers stay empty.
-    pub(super) fn begin_cell(&mut self, plain: &str, rows: u32, columns: u32) {
+    /// Begins a cell at the end of `plain`. An arrow in each place that a merged cell covers points to its text.
+    pub(super) fn begin_cell(&mut self, plain: &mut String, rows: u32, columns: u32) {
+        self.end_cell(plain);
         while self.covered.get(self.starts.len()).is_some_and(|rows| *rows > 0) {
-            self.starts.push(plain.len());
+            self.add_arrow(plain, '↑');
         }
-        for _ in 0..columns.clamp(1, SPAN_MAX) {
-            self.starts.push(plain.len());
-            self.covered.resize(self.covered.len().max(self.starts.len()), 0);
-            self.covered[self.starts.len() - 1] = rows.min(SPAN_MAX);
+        let (column, columns) = (self.starts.len(), columns.clamp(1, SPAN_MAX));
+        self.covered.resize(self.covered.len().max(column + columns as usize), 0);
+        self.covered[column..][..columns as usize].fill(rows.min(SPAN_MAX));
+        self.starts.push(plain.len());
+        self.wider_by = columns - 1;
+    }
+
+    /// Lets the open cell cover this many further columns.
+    pub(super) fn widen_cell(&mut self, columns: usize) {
+        self.wider_by = u32::try_from(columns).unwrap_or(SPAN_MAX);
+    }
+
+    fn end_cell(&mut self, plain: &mut String) {
+        (0..std::mem::take(&mut self.wider_by)).for_each(|_| self.add_arrow(plain, '←'));
+    }
+
+    fn add_arrow(&mut self, plain: &mut String, arrow: char) {
+        self.starts.push(plain.len());
+        plain.push(arrow);
+    }
+
+    /// Marks an empty line of a cell, whose other lines then still match those of the cell beside it.
+    pub(super) fn end_line(&self, plain: &mut String) {
+        if let [_, .., start] = self.starts[..]
+            && plain[start..].rsplit('\n').next().is_some_and(|line| line.trim().is_empty())
+        {
+            plain.push('–');
         }
     }
 
@@ -35,8 +61,9 @@ impl Grid {
         self.starts.pop_if(|start| plain[*start..].trim().is_empty());
     }
 
-    /// Rewrites a row of several cells as one line. The text of a merged cell stands in its last column.
+    /// Rewrites a row of several cells as one line.
     pub(super) fn end_row(&mut self, plain: &mut String) {
+        self.end_cell(plain);
         let starts = std::mem::take(&mut self.starts);
         if let [first, _, ..] = starts[..] {
             let ends = starts.iter().copied().skip(1).chain([plain.len()]);

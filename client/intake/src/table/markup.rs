@@ -35,7 +35,10 @@ pub(super) fn text(cell: &str, reading: Reading) -> String {
         });
     }
     layout.grid.end_row(&mut plain);
-    lines(entities::decode_basic(&plain).lines().map(|line| line.trim().to_owned()))
+    // The source's own indentation shows nothing. Blanks that were typed may put a title above its column.
+    let typed = entities::decode_basic(&Vec::from_iter(plain.lines().map(str::trim_ascii_start)).join("\n"));
+    let has_columns = reading == Reading::Full && typed.lines().any(|line| line.trim().contains("   "));
+    lines(typed.lines().map(|line| if has_columns { line.trim_end() } else { line.trim() }.to_owned()))
 }
 
 fn is_among(names: &str, tag: &str) -> bool {
@@ -84,6 +87,7 @@ impl Layout {
                 let [rows, columns] = ["rowspan=", "colspan="].map(|name| number_after(name, tag).unwrap_or(1));
                 self.grid.begin_cell(plain, rows, columns);
             }
+            "br" | "br/" => self.grid.end_line(plain),
             "li" if let [outer @ .., list] = &mut self.lists[..] => {
                 *plain += &format!("\n{}", list.next_item(tag, outer.len()));
                 self.awaits_text = true;
@@ -104,31 +108,36 @@ impl Layout {
 
 impl List {
     fn new(tag: &str) -> Self {
-        let has = |marks: &[&str]| marks.iter().any(|mark| tag.replace(['"', '\''], "").contains(mark));
-        let marker = match () {
-            () if has(&["data-checked", "checklist"]) => Marker::Box { is_ticked: has(&["data-checked=true"]) },
-            () if tag.starts_with("ul") => Marker::Bullet,
-            () if has(&["type=a", "-alpha", "-latin"]) => Marker::Letter,
-            () if has(&["type=i", "-roman"]) => Marker::Roman,
-            () => Marker::Number,
-        };
+        let marker = marker_of(tag).unwrap_or(if tag.starts_with("ul") { Marker::Bullet } else { Marker::Number });
         Self { marker, numbers: vec![number_after("start=", tag).unwrap_or(1).saturating_sub(1)] }
     }
 
     /// Counts an item, and returns the beginning of its line.
     fn next_item(&mut self, tag: &str, depth: usize) -> String {
         let indent = number_after("ql-indent-", tag).unwrap_or(0).min(9) as usize;
-        let marker = match self.marker {
-            _ if tag.contains("checked") => Marker::Box { is_ticked: !tag.contains("unchecked") },
-            _ if tag.contains("data-list") && tag.contains("bullet") => Marker::Bullet,
+        let marker = marker_of(tag).unwrap_or(match self.marker {
             Marker::Number => [Marker::Number, Marker::Letter, Marker::Roman][indent % 3],
             other => other,
-        };
+        });
         self.numbers.resize(indent + 1, 0);
         let (number, is_counted) = (&mut self.numbers[indent], !matches!(marker, Marker::Bullet | Marker::Box { .. }));
         *number = number_after(" value=", tag).unwrap_or(number.saturating_add(is_counted.into()));
         marker.text(*number, depth + indent)
     }
+}
+
+/// Returns the marker that the attributes of a list or of an item ask for. Each editor has its own.
+fn marker_of(tag: &str) -> Option<Marker> {
+    let tag = tag.replace(['"', '\''], "").replace(": ", ":");
+    let rules: [(&[&str], Marker); 6] = [
+        (&["unchecked", "checked=false"], Marker::Box { is_ticked: false }),
+        (&["checked"], Marker::Box { is_ticked: true }),
+        (&["checklist"], Marker::Box { is_ticked: false }),
+        (&["data-list=bullet", "list-style-type:none"], Marker::Bullet),
+        (&[" type=a", "-alpha", "-latin"], Marker::Letter),
+        (&[" type=i", "-roman"], Marker::Roman),
+    ];
+    rules.into_iter().find(|(marks, _)| marks.iter().any(|mark| tag.contains(mark))).map(|(_, marker)| marker)
 }
 
 /// Returns the number that follows `name` in a tag, with or without quotes.

@@ -4,8 +4,10 @@ use super::layout::Grid;
 use super::packed::{BULLETS, PICTURE, Plain, Reading, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
+/// As many as Word allows.
+const COLUMNS_MAX: usize = 63;
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 /// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
@@ -62,7 +64,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
-    let (mut fonts, mut grid) = (Fonts::default(), Grid::default());
+    let (mut fonts, mut table) = (Fonts::default(), Table::default());
     // Two tabs in a row skip a column.
     let has_columns = rest.contains("\\tab\\tab") || rest.contains("\\tab \\tab");
     while let Some(next) = rest.chars().next() {
@@ -115,7 +117,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
                 }
                 if reading == Reading::Full
                     && is_shown
-                    && (add_sign(&mut plain, word, has_columns) || follow_table(&mut plain, word, &mut grid))
+                    && (add_sign(&mut plain, word, has_columns) || table.follow(&mut plain, word, number))
                 {
                     (differs, skips) = (true, false);
                     continue;
@@ -133,8 +135,10 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
             plain.push(letter);
         }
     }
+    let keeps_tabs = has_columns && reading == Reading::Full;
+    let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
     // An export may have cut a long note off.
-    if depth == 0 { Ok((plain.trim().to_owned(), differs)) } else { Err(Fault::FormattedText) }
+    if depth == 0 { Ok((plain.to_owned(), differs)) } else { Err(Fault::FormattedText) }
 }
 
 /// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
@@ -151,19 +155,55 @@ fn add_sign(plain: &mut String, word: &str, has_columns: bool) -> bool {
     true
 }
 
-/// Returns whether a control word belongs to the grid of a table.
-fn follow_table(plain: &mut String, word: &str, grid: &mut Grid) -> bool {
-    match word {
-        "trowd" | "intbl" if !grid.is_in_row() => grid.begin_cell(plain, 1, 1),
-        "cell" if grid.is_in_row() => grid.begin_cell(plain, 1, 1),
-        "row" => {
-            grid.drop_empty_cell(plain);
-            grid.end_row(plain);
-            plain.push('\n');
+/// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.
+#[derive(Default)]
+struct Table {
+    grid: Grid,
+    /// The right borders of the row's cells that have not begun, and of the row with the most cells so far.
+    borders: VecDeque<i32>,
+    columns: Vec<i32>,
+    /// The left border of the next cell.
+    left: Option<i32>,
+    /// The length of the text after the last row.
+    end: usize,
+}
+
+impl Table {
+    /// Returns whether a control word belongs to the grid, and so gives no letter.
+    fn follow(&mut self, plain: &mut String, word: &str, number: Option<i32>) -> bool {
+        match word {
+            "trowd" if !self.grid.is_in_row() => {
+                (self.borders, self.left) = (VecDeque::new(), None);
+                if !plain[self.end..].trim().is_empty() {
+                    self.columns.clear();
+                }
+                self.grid.begin_cell(plain, 1, 1);
+            }
+            "cellx" => self.borders.extend(number),
+            "intbl" if !self.grid.is_in_row() => self.grid.begin_cell(plain, 1, 1),
+            "cell" if self.grid.is_in_row() => {
+                if self.left.is_none() && self.borders.len() >= self.columns.len() {
+                    self.columns = self.borders.iter().copied().take(COLUMNS_MAX).collect();
+                }
+                let (left, right) = (self.left.unwrap_or(i32::MIN), self.borders.pop_front().unwrap_or(i32::MIN));
+                self.grid.widen_cell(self.columns.iter().filter(|border| left < **border && **border < right).count());
+                self.left = Some(right);
+                self.grid.begin_cell(plain, 1, 1);
+            }
+            "row" => {
+                self.grid.drop_empty_cell(plain);
+                self.grid.end_row(plain);
+                plain.push('\n');
+                (self.end, self.borders) = (plain.len(), VecDeque::new());
+            }
+            "par" | "line" => {
+                self.grid.end_line(plain);
+                return false;
+            }
+            _ => return false,
         }
-        _ => return false,
+        true
     }
-    true
 }
 
 /// Takes a control word with its number, or a control symbol.

@@ -38,8 +38,9 @@ fn a_note_with_an_unquoted_line_break_is_refused_whole() {
     let quoted = "Paciente;Data;Evolução\nAna;15/01/2025;\"Alta\"\nBia\nCid;15/01/2025;Alta\nDan;15/01/2025\n";
     assert_eq!([last, inner, quoted].map(refused), ["2 4", "2 3 4", ""]);
     let ending = |line| refused(&format!("Paciente;Data;Evolução\nAna;15/01/2025;Dor\n{line}\n"));
-    let ends = ["Não usar calor;;", "Total de 3 séries", "MARÇO 2025;;", "Total: 1 registros"];
-    assert_eq!(ends.map(ending), ["2 3", "2 3", "", ""]);
+    let ends =
+        ["Não usar calor;;", "Total de 3 séries", "TENS; gelo; alongamento", "MARÇO 2025;;", "Total: 1 registros"];
+    assert_eq!(ends.map(ending), ["2 3", "2 3", "2 3", "", ""]);
 }
 
 #[test]

@@ -97,10 +97,18 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
             "<head><style>p{}</style></head><!-- a > b -->\nAlta<o:p></o:p><img src='data:AA'>\n<!-- x",
         ),
         (r"{\rtf1\trowd Dor\par leve\cell\cell 7\cell\row Alta}", "Dor / leve |  | 7\nAlta", "Dor\nleve  7 \nAlta"),
-        (r"{\rtf1 Teste\tab D\tab E\par Dor\tab\tab +}", "Teste\tD\tE\nDor\t\t+", "Teste D E\nDor  +"),
+        (r"{\rtf1\tab D\tab E\par Dor\tab\tab +}", "\tD\tE\nDor\t\t+", "D E\nDor  +"),
+        ("<p>&nbsp;&nbsp;D&nbsp; &nbsp;E</p>\n  <p>a +</p>", "  D   E\na +", "D   E\na +"),
+        ("<table><tr><td>A<br>B<td><br>sim</table>", "A / B | – / sim", "A\nB\nsim"),
+        ("<ul><li aria-checked='true'>A</li><li data-checked='false'>B</li></ul>", "[x] A\n[ ] B", "A\nB"),
+        (
+            r"{\rtf1\trowd\cellx1\cellx2\cellx3 M\cell D\cell E\cell\row\trowd\cellx2\cellx3 Dor\cell 7\cell\row}",
+            "M | D | E\nDor | ← | 7",
+            "M D E \nDor 7",
+        ),
         (
             "<table><tr><td rowspan=2>Ombro<td>Flex<td>90<tr><td>Abd<td>80<tr><td colspan='2'>Dor<td>7</table>",
-            "Ombro | Flex | 90\n| Abd | 80\n| Dor | 7",
+            "Ombro | Flex | 90\n↑ | Abd | 80\nDor | ← | 7",
             "Ombro Flex 90\nAbd 80\nDor 7",
         ),
         (
