@@ -118,7 +118,7 @@
   any_errors_fatal: true
   vars:
     is_unit: "{{ inventory_hostname in groups.units }}"
-    # Neither file is a secret. A repeated `member add` needs the answer that it wrote.
+    # Neither file is a secret. Once a server has joined, `member add` writes no further answer.
     files: "{{ playbook_dir }}/joins/{{ inventory_hostname }}"
     adding: "{{ plantao_cli + ['member', 'add', inventory_hostname] + ([] if is_unit else ['--off-site']) }}"
   tasks:

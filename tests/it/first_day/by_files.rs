@@ -136,10 +136,8 @@ fn an_expired_answer_is_refused(site: &Site) {
         refused(site, "jardins", &format!("{later} {}", take("jardins")), 1, "the answer expired");
         site.run("centro", "cp ../jardins.answer ../later.answer");
         let signing = add("jardins", "jardins", "").replace("jardins.answer", "later.answer");
-        site.run("centro", "cp -r /media/autoridade/answers ../answers");
         let renewed = document(site, "centro", &format!("{later} {signing}"));
-        // The CA drive must not keep an answer from the future.
-        site.run("centro", "cp ../answers/* /media/autoridade/answers");
+        assert_eq!(document(site, "centro", &signing)["changed"], true, "an answer from the future is renewed");
         assert_eq!((&renewed["changed"], &renewed["new_member"]["node_id"]), (&true.into(), &2.into()));
     }
 }
@@ -177,6 +175,7 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     refused(&site, "centro", &replace("outro"), 2, "at the site “sul”");
     let asking = request(&mut site, "novo", "jardins", "--site sul");
     site.run("novo", &asking);
+    site.run("centro", "cp -a /media/autoridade /media/reserva");
     let sign = |site: &Site| {
         let signed = document(site, "centro", &replace("novo"));
         (signed["changed"].as_bool().unwrap(), signed["new_member"]["node_id"].as_u64().unwrap())
@@ -188,6 +187,7 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     assert_eq!(document(&site, "centro", "plantao member add jardins")["new_member"]["voter"], true);
     assert_eq!(sign(&site), (false, 4));
     site.until("centro", "plantao member show 3 -o json", 0, "\"standing\": \"removed\"");
+    assert_eq!(document(&site, "centro", &(replace("novo") + " --dir /media/reserva"))["changed"], false);
     assert_eq!((sign(&site), node_count(&site)), ((false, 4), 4));
     refused(&site, "centro", &with_new_answer, 2, "node 3, which has left");
     // The repeated command must not take the new node for the one that leaves.

@@ -61,7 +61,8 @@ install-answered =
     Then wait for the node, and let the cluster choose its voters: plantao member add { $name }{ $flags }
 install-name-is-taken = another server, or this one before it was wiped, has joined as { $name } (node { $node })
 install-request-is-used = { $name } has joined with this request, and does not answer now: if its server is lost, make a new request on the new one
-install-request-is-spent = this request was for node { $node }, which has left the cluster: make a new one. If its server still waits for an answer, delete /etc/plantao/plantaod.request there first
+install-request-is-spent = this request was for node { $node }, which has left the cluster or was revoked: make a new one. If its server still waits for an answer, delete /etc/plantao/plantaod.request there first
+install-needs-no-answer = { $name } has joined with this request, and needs no further answer: leave out --request and --answer
 install-request-is-for-another = { $name } works, and the request comes from the address of { $silent }, which does not answer: make the request again with --name { $silent }, and replace that node
 install-site-is-inherited = { $name } is at the site “{ $site }”, but the request names none: make it again with --site
 install-needs-newer-node = { $name } runs plantaod { $version }, which admits a server only with a new invitation, and not with a request file

@@ -61,7 +61,8 @@ install-answered =
     Depois aguarde o nó, e deixe o cluster escolher os votantes: plantao member add { $name }{ $flags }
 install-name-is-taken = outro servidor, ou este antes de ser apagado, já entrou como { $name } (nó { $node })
 install-request-is-used = { $name } entrou com este pedido, e agora não responde: se o servidor se perdeu, faça um pedido novo no servidor novo
-install-request-is-spent = este pedido era do nó { $node }, que saiu do cluster: faça um novo. Se o servidor dele ainda espera uma resposta, apague antes /etc/plantao/plantaod.request nele
+install-request-is-spent = este pedido era do nó { $node }, que saiu do cluster ou foi revogado: faça um novo. Se o servidor dele ainda espera uma resposta, apague antes /etc/plantao/plantaod.request nele
+install-needs-no-answer = { $name } já entrou com este pedido, e não precisa de outra resposta: omita --request e --answer
 install-request-is-for-another = { $name } está funcionando, e o pedido vem do endereço de { $silent }, que não responde: refaça o pedido com --name { $silent } e substitua esse nó
 install-site-is-inherited = { $name } fica no local “{ $site }”, mas o pedido não informa nenhum: refaça-o com --site
 install-needs-newer-node = { $name } roda o plantaod { $version }, que só admite um servidor com um convite novo, e não com um arquivo de pedido

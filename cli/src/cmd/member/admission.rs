@@ -82,7 +82,11 @@ impl Admission<'_> {
         host: Option<&AdminNode>,
     ) -> Result<v1::AcceptApplicantResponse, Failure> {
         let (leader, members) = leader(&self.session.admin()?.0).await?;
-        let (host, interrupted) = (host.unwrap_or(&leader), self.interrupted(&members).await?);
+        let host = host.unwrap_or(&leader);
+        let interrupted = match request.node_id {
+            0 => self.interrupted(&members).await?,
+            id => members.nodes.iter().find(|node| node.node_id == id),
+        };
         if request.key.is_empty() || interrupted.is_some() {
             refuse_former_version(host).await?;
         }

@@ -266,7 +266,7 @@ async fn by_files(
     let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
-    let answered_node = files.answered_node(authority);
+    let answered_node = files.answered_node(authority)?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
     let country = args.country.or(files.applicant.country.parse().ok());
     let country = country.choose(&old.name, question(session), session).await?;
@@ -296,7 +296,7 @@ fn refuse_mistake(
     let address = &files.applicant.peer_address;
     let is_meant = |node: &&NodeStanding| node.member && node.peer_address == *address && !answers(members, node);
     let why = if !answers(members, old) {
-        (old.voter && answered_node == Some(old.node_id)).then(|| text!("install-request-is-used", name = old.name))
+        (answered_node == Some(old.node_id)).then(|| text!("install-request-is-used", name = old.name))
     } else {
         let meant =
             members.nodes.iter().find(is_meant).filter(|node| old.peer_address != *address && node.name != old.name);

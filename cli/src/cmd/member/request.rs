@@ -1,7 +1,8 @@
 //! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
-//! The CA drive keeps each answer, which shows the key that a node id belongs to. So a repeated command tells the same server
-//! from one that was wiped and asks again under the same name, and no request gets a second node id.
+//! The CA drive notes the key that each node id went to. So a repeated command tells the same server from one that was wiped and
+//! asks again under the same name, and no request gets a second node id. The drive keeps no answer, because that of a unit has
+//! the root key under the recovery key, which a key rotation would leave behind there.
 
 use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
@@ -12,7 +13,9 @@ use crate::input;
 use crate::repeat::Differences;
 use clap::Args;
 use plantao_client::identity::Identity;
-use plantao_client::pki::{Authority, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in};
+use plantao_client::pki::{
+    Authority, IssuedRecord, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in,
+};
 use plantao_client::transport::unix_seconds;
 use plantao_message::text;
 use plantao_proto::admin::v1::{AcceptApplicantRequest, Applicant};
@@ -20,14 +23,14 @@ use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest};
 use plantao_text::say;
 use prost::Message as _;
 use std::fs;
-use std::io::Write as _;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 /// A request or an answer has a few KiB, and fifty members add less than 20.
 const FILE_BYTES_MAX: u64 = 256 << 10;
-/// The folder of the answers on the CA drive.
-const ANSWERS: &str = "answers";
+/// The folder on the CA drive that has the certificate request of each node, in a file named after its id.
+const REQUESTS: &str = "requests";
 
 #[derive(Debug, Args)]
 pub(super) struct FileArgs {
@@ -74,24 +77,33 @@ impl FileArgs {
 }
 
 impl Files {
-    /// Returns the node id that an earlier run has given to this request.
-    pub(super) fn answered_node(&self, authority: &Authority) -> Option<u64> {
-        Some(self.kept_answer(authority)?.joined?.node_id)
+    /// Returns the node id that an earlier run has given to this request. A spare CA drive may lack it, so the answer counts too.
+    pub(super) fn answered_node(&self, authority: &Authority) -> Result<Option<u64>, Failure> {
+        let folder = authority.directory().join(REQUESTS);
+        let noted = || {
+            for file in fs::read_dir(&folder)? {
+                let file = file?.path();
+                if fs::read(&file)? == self.applicant.request_pem.as_bytes() {
+                    return Ok(file.file_prefix().and_then(|id| id.to_str()?.parse().ok()));
+                }
+            }
+            io::Result::Ok(None)
+        };
+        let noted =
+            folder.exists().then(noted).transpose().map_err(|source| Failure::ReadFile { path: folder, source });
+        Ok(noted?.flatten().or_else(|| Some(self.own_answer()?.joined.as_ref()?.node_id)))
     }
 
-    fn kept_answer(&self, authority: &Authority) -> Option<ApplyResponse> {
-        let files = fs::read_dir(authority.directory().join(ANSWERS)).ok()?.flatten();
-        let mut answers = files.filter_map(|file| ApplyResponse::from_text(&fs::read(file.path()).ok()?));
-        answers.find(|answer| certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem))
+    /// Returns the answer that is there already, if it is for this request.
+    fn own_answer(&self) -> Option<&ApplyResponse> {
+        self.earlier.as_ref().filter(|answer| certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem))
     }
 }
 
 pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Duration) -> Result<Exit, Failure> {
-    let Admission { session, authority, name, .. } = admission;
+    let (Admission { session, authority, name, .. }, applicant) = (admission, &files.applicant);
     compare(admission, &files)?;
-    let kept = files.kept_answer(authority);
-    let (Files { node, applicant, out, earlier, .. }, lang) = (files, session.out.lang);
-    let (cluster, _) = session.admin()?;
+    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
     let (leader, members) = leader(&cluster).await?;
     refuse_untrusted(authority, &leader).await?;
     let code = confirmation_code(
@@ -101,64 +113,98 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     );
     session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
 
-    let member = growth::member_named(&members, name.as_str());
-    let issued = |pem: &str| authority.record_of(pem.as_bytes()).ok().flatten();
-    let new_node = Identity::NewNode { cluster: authority.cluster().clone(), name: name.clone() };
-    let holder = earlier.as_ref().and_then(|answer| issued(&answer.new_node_certificate_pem));
-    if holder.is_some_and(|record| record.identity != new_node.to_string()) {
-        let why = text!("install-not-overwritten", file = out).to_string();
-        return Err(Failure::BadValue { field: "--answer", why });
+    let answered_node = files.answered_node(authority)?;
+    let member = growth::member_named(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
+    if let (Some(node), None) = (answered_node, member) {
+        return Err(Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() });
     }
-    let kept_id = kept.as_ref().and_then(|answer| answer.joined.as_ref()).map(|joined| joined.node_id);
-    let member = member.filter(|member| Some(member.node_id) == kept_id);
-    let has_started = member.is_some_and(|member| member.voter || answers(&members, member));
-    let (id, mut answer) = match (kept_id.zip(kept), member) {
-        (Some((node, _)), None) => {
-            let why = text!("install-request-is-spent", node).to_string();
-            return Err(Failure::BadValue { field: "--request", why });
-        }
-        (Some(kept), Some(member)) => {
-            if has_started && !answers(&members, member) {
+    let started = member.filter(|member| member.voter || answers(&members, member));
+    let (id, has_changed, answer) = match started {
+        None => answer(admission, &files, answered_node, lifetime).await?,
+        Some(member) => {
+            if !answers(&members, member) {
                 growth::caught_up_again(member, session).await?;
             }
-            kept
-        }
-        (None, _) => {
-            let (applicant_sent, node) = (Some(applicant.clone()), node.encode_to_vec().into());
-            let request = AcceptApplicantRequest { applicant: applicant_sent, node, ..Default::default() };
-            let (id, mut answer) = admission.assign_id(request, None).await?;
-            admission.sign(&applicant, id, &mut answer)?;
-            (id, answer)
+            let why = text!("install-needs-no-answer", name).to_string();
+            (member.node_id, false, files.own_answer().ok_or(Failure::BadValue { field: "--answer", why })?.clone())
         }
     };
 
-    // The certificate of a node without an id, as in a join by hand, carries the answer's expiry under the CA's signature.
-    let (now, mut expiry) =
-        (SystemTime::now(), issued(&answer.new_node_certificate_pem).map(|record| record.not_after));
-    let is_due = !has_started && expiry.is_none_or(|expiry| expiry <= unix_seconds(now));
-    if is_due {
-        let terms = Terms { lifetime: Some(lifetime), ..Terms::default() };
-        let signed =
-            authority.answer(&applicant.request_pem, &Request { identity: new_node, names: Vec::new(), terms }, now)?;
-        (answer.new_node_certificate_pem, expiry) = (signed.certificate_pem, Some(signed.record.not_after));
-        write(&authority.directory().join(ANSWERS).join(format!("{id}.answer")), &answer.to_text())?;
-    }
-    let is_missing = earlier.as_ref() != Some(&answer);
-    if is_missing {
-        write(&out, &answer.to_text())?;
-    }
-    let changed = admission.record(&applicant, id, &answer).await? | is_missing;
-
+    let expiry = issued(authority, &answer.new_node_certificate_pem).map(|record| record.not_after);
     let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
     let mut report = growth::report(id, &super::leader(&cluster).await?.1);
     report.head.insert("not_after".to_owned(), crate::when::rfc3339(until_ms).into());
-    session.report_change(report, changed)?;
-    if !has_started {
+    session.report_change(report, has_changed)?;
+    if started.is_none() {
         let (until, flags) =
             (session.zone.minute(until_ms, lang), if admission.is_keyed() { "" } else { " --off-site" });
-        session.advise(&say!(lang, "install-answered", name, node = id, file = out.display(), until, flags));
+        session.advise(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
     }
     Ok(Exit::Done)
+}
+
+/// Makes sure that a server that has not started has a node id and a valid answer. Also returns whether that changed anything.
+async fn answer(
+    admission: &Admission<'_>,
+    files: &Files,
+    answered_node: Option<u64>,
+    lifetime: Duration,
+) -> Result<(u64, bool, ApplyResponse), Failure> {
+    let (Admission { authority, name, .. }, applicant, now) = (admission, &files.applicant, SystemTime::now());
+    // The certificate of a node without an id, as in a join by hand, carries the answer's expiry under the CA's signature.
+    let new_node = Request {
+        identity: Identity::NewNode { cluster: authority.cluster().clone(), name: name.clone() },
+        names: Vec::new(),
+        terms: Terms { lifetime: Some(lifetime), ..Terms::default() },
+    };
+    let expiring = files.earlier.as_ref().and_then(|answer| issued(authority, &answer.new_node_certificate_pem));
+    if expiring.as_ref().is_some_and(|record| record.identity != new_node.identity.to_string()) {
+        let why = text!("install-not-overwritten", file = files.out).to_string();
+        return Err(Failure::BadValue { field: "--answer", why });
+    }
+    if let Some(node) = answered_node {
+        refuse_revoked(authority, node)?;
+    }
+    let is_current = |record: &IssuedRecord| {
+        (record.not_before..record.not_after).contains(&unix_seconds(now))
+            && Request::like(record).is_ok_and(|found| found.terms.lifetime == Some(lifetime))
+    };
+    if let Some((id, answer)) = answered_node.zip(files.own_answer()).filter(|_| expiring.iter().any(is_current)) {
+        return Ok((id, admission.record(applicant, id, answer).await?, answer.clone()));
+    }
+
+    let request = AcceptApplicantRequest {
+        applicant: Some(applicant.clone()),
+        node: files.node.encode_to_vec().into(),
+        node_id: answered_node.unwrap_or_default(),
+        ..Default::default()
+    };
+    let (id, mut answer) = admission.assign_id(request, None).await?;
+    write(&authority.directory().join(REQUESTS).join(format!("{id}.csr")), &applicant.request_pem)?;
+    match files.own_answer() {
+        Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
+            (answer.certificate_pem, answer.page_certificate_pem) =
+                (certificate_pem.clone(), page_certificate_pem.clone());
+        }
+        None => admission.sign(applicant, id, &mut answer)?,
+    }
+    answer.new_node_certificate_pem = authority.answer(&applicant.request_pem, &new_node, now)?.certificate_pem;
+    write(&files.out, &answer.to_text())?;
+    admission.record(applicant, id, &answer).await?;
+    Ok((id, true, answer))
+}
+
+/// Returns the CA's record of a certificate, unless it is revoked.
+fn issued(authority: &Authority, pem: &str) -> Option<IssuedRecord> {
+    authority.record_of(pem.as_bytes()).ok().flatten()
+}
+
+fn refuse_revoked(authority: &Authority, node: u64) -> Result<(), Failure> {
+    let identity = Identity::Node { cluster: authority.cluster().clone(), id: node }.to_string();
+    if authority.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some()) {
+        return Err(Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() });
+    }
+    Ok(())
 }
 
 /// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
@@ -187,11 +233,13 @@ fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Re
 
 fn write(path: &Path, text: &str) -> Result<(), Failure> {
     let durably = || {
-        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let folder = std::path::absolute(path)?.with_file_name("");
+        fs::create_dir_all(&folder)?;
         let mut file = fs::File::create(draft_of(path))?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
-        fs::rename(draft_of(path), path)
+        fs::rename(draft_of(path), path)?;
+        fs::File::open(folder)?.sync_all()
     };
     durably().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
 }

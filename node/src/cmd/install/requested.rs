@@ -4,7 +4,8 @@
 //! --request ─► keys, draft of the configuration, the CA's roots ─► request file ─► plantao member add
 //! --answer  ◄─ checked against those keys and roots, and the clock ◄─ answer file ◄─┘
 //! ```
-//! Neither file is a secret. The answer holds only certificates for keys that never leave this server.
+//! Neither file is a secret. The answer has certificates for keys that never leave this server, and a unit's has the root key
+//! under the recovery key, as every backup does.
 
 use super::installed::{self, RequestedSettings};
 use super::joining;
@@ -55,6 +56,9 @@ pub(in crate::cmd) async fn request(arguments: &RequestArguments, mut machine: M
         return machine.confirm_installed(&wanted);
     }
     if machine.unfinished.is_some() {
+        let differences =
+            installed::listed(&machine.differences(&machine.file, &machine.installed_config()?, &wanted)?);
+        ensure!(differences.is_empty(), text!("server-node-differs", differences, file = machine.file.display()));
         return joining::resume(&mut machine, Some(name), &mut None).await;
     }
     let is_free = !out.exists() || read::<ApplyRequest>(out).is_ok();
