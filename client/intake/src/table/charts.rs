@@ -114,8 +114,9 @@ impl Visit {
         Ok(Self { text, first_reading, images, ..Self::default() })
     }
 
+    /// The first reading decides, because the answer shapes the row's other records too.
     pub(super) fn has_content(&self) -> bool {
-        !self.text.is_empty() || !self.title.is_empty() || !self.images.is_empty()
+        !self.first_reading.is_empty() || !self.title.is_empty() || !self.images.is_empty()
     }
 
     /// Whether the visit has content or a date. A date alone shows that the patient was there.
@@ -148,7 +149,7 @@ impl Visit {
         };
         let document = document_of(&self.text);
         let first_reading = (self.first_reading != self.text).then(|| document_of(&self.first_reading));
-        if document.len() <= DOCUMENT_BYTES_MAX || self.is_deleted {
+        if first_reading.iter().chain([&document]).all(|it| it.len() <= DOCUMENT_BYTES_MAX) || self.is_deleted {
             let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
             let record = Record {
                 id,

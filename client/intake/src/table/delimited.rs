@@ -1,7 +1,7 @@
 //! The rows of a CSV file. The crate `csv` splits a record into values. This module decides where a record ends, because that
 //! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
-use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use super::rows::{COLUMNS_MAX, Continuation, Origin, Row, Rows};
 use super::{entities, titles};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
@@ -168,7 +168,10 @@ struct Scan {
     spans: bool,
     /// A spanning value was closed in the middle of a text, so its closing quote was meant to open another value.
     is_broken: bool,
-    /// The first value that a separator and a blank follow.
+    /// The value before the current one has no quotes, and a blank stands after its separator.
+    follows_plain: bool,
+    follows_blank: bool,
+    /// The first value without quotes that a separator, a blank and further text follow.
     cut_at: Option<usize>,
 }
 
@@ -182,6 +185,8 @@ impl Scan {
             values: 1,
             spans: false,
             is_broken: false,
+            follows_plain: false,
+            follows_blank: false,
             cut_at: None,
         };
         scan.feed(line);
@@ -197,17 +202,22 @@ impl Scan {
                     State::Quoted
                 }
                 (_, _) if byte == self.separator => {
-                    (self.values, self.spans) = (self.values + 1, false);
+                    self.follows_plain = self.state == State::Plain;
+                    (self.values, self.spans, self.follows_blank) = (self.values + 1, false, false);
                     State::BeforeValue
                 }
                 (State::BeforeValue, b' ') => {
-                    self.cut_at = self.cut_at.or(self.values.checked_sub(2));
+                    self.follows_blank = true;
                     continue;
                 }
                 (State::BeforeValue | State::Closing, b'"') => State::Quoted,
                 (State::Closing | State::Closed, b' ') => State::Closed,
                 (State::Closing | State::Closed, _) => {
                     self.is_broken |= self.spans;
+                    State::Plain
+                }
+                (State::BeforeValue, _) if self.follows_plain && self.follows_blank => {
+                    self.cut_at.get_or_insert(self.values - 2);
                     State::Plain
                 }
                 (State::BeforeValue | State::Plain, _) => State::Plain,
@@ -277,9 +287,9 @@ impl<'a> Records<'a> {
         let is_piece = first.is_doubtful && scan.values < self.dialect.width;
         if scan.is_whole() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
-            let may_continue = self.follow_open_value(&first, &scan);
-            let cut_at = scan.cut_at.filter(|_| !self.dialect.is_padded && scan.values > self.dialect.width);
-            return Ok(Some(Row { line: first.number, is_unterminated, may_continue, cut_at, ..self.split(scan)? }));
+            let continuation = self.follow_open_value(&first, &scan);
+            let cut_at = scan.cut_at.filter(|_| !self.dialect.is_padded);
+            return Ok(Some(Row { line: first.number, is_unterminated, continuation, cut_at, ..self.split(scan)? }));
         }
         // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
         let fault = scan.is_whole().then_some(Fault::OpenQuote);
@@ -289,23 +299,25 @@ impl<'a> Records<'a> {
         Ok(Some(self.refused(&first, Fault::OpenQuote)))
     }
 
-    /// Returns whether a record may continue the last row: it is prose, or it has just the values that the last row lacks.
-    fn follow_open_value(&mut self, first: &Line, scan: &Scan) -> bool {
+    /// Returns why a record may continue the last row, if it may.
+    fn follow_open_value(&mut self, first: &Line, scan: &Scan) -> Option<Continuation> {
         if scan.record.is_empty() {
-            return false;
+            return None;
         }
         let width = self.dialect.width;
         let is_unlike_a_row = scan.values < width || !(self.was_spaced || first.bytes.iter().any(u8::is_ascii_digit));
-        // Excel fills a short row with separators, also that of a title such as "MARÇO 2025".
+        // Excel fills a short row with separators, also that of a title such as "Março de 2025".
         let mut filled = first.bytes.split(|byte| *byte == self.dialect.separator);
-        let is_filled_up = filled.next().is_some_and(|text| text.split(u8::is_ascii_whitespace).count() > 2)
-            && filled.all(<[u8]>::is_empty);
+        let is_sentence = |text: &[u8]| {
+            text.split(u8::is_ascii_whitespace).count() > 2 && !matches!(text, [.., b' ', b'2', b'0', _, _])
+        };
+        let is_filled_up = filled.next().is_some_and(is_sentence) && filled.all(<[u8]>::is_empty);
         let is_prose = is_filled_up || (is_unlike_a_row && self.dialect.count_values(&first.bytes) == 1);
         self.was_spaced = scan.cut_at.is_some();
         let joined = self.open_values.map(|open| if is_prose { open } else { open + scan.values - 1 });
         let joined = joined.filter(|joined| is_prose || (scan.values < width && *joined == width));
         self.open_values = (scan.state == State::Plain).then(|| joined.unwrap_or(scan.values));
-        joined.is_some()
+        joined.map(|_| if is_prose { Continuation::Prose } else { Continuation::LackingValues })
     }
 
     /// Whether a record of several lines is more likely several rows, with two stray quotes.

@@ -1,7 +1,7 @@
 //! Writes the lists and tables of a note as plain text, in which each item keeps its number and each value its column.
 
-/// Bounds what one attribute can add to a text.
-const SPAN_MAX: u32 = 64;
+/// Cells are merged only within so many columns, which bounds the arrows that a row adds to a text.
+const MERGED_COLUMNS_MAX: usize = 24;
 const DEPTH_MAX: usize = 9;
 
 /// The row of a table that a reader is in.
@@ -9,10 +9,10 @@ const DEPTH_MAX: usize = 9;
 pub(super) struct Grid {
     /// Where each cell of the row begins in the text.
     starts: Vec<usize>,
-    /// For each column, how many rows a merged cell still covers.
-    covered: Vec<u32>,
+    /// For each column, how many rows from this one on a cell covers.
+    covered: [u32; MERGED_COLUMNS_MAX],
     /// The number of further columns that the open cell covers.
-    wider_by: u32,
+    wider_by: usize,
 }
 
 impl Grid {
@@ -26,16 +26,19 @@ impl Grid {
         while self.covered.get(self.starts.len()).is_some_and(|rows| *rows > 0) {
             self.add_arrow(plain, '↑');
         }
-        let (column, columns) = (self.starts.len(), columns.clamp(1, SPAN_MAX));
-        self.covered.resize(self.covered.len().max(column + columns as usize), 0);
-        self.covered[column..][..columns as usize].fill(rows.min(SPAN_MAX));
+        self.covered.iter_mut().skip(self.starts.len()).take(columns.max(1) as usize).for_each(|left| *left = rows);
         self.starts.push(plain.len());
-        self.wider_by = columns - 1;
+        self.widen_cell(columns.saturating_sub(1) as usize);
+    }
+
+    /// Counts a row of an HTML table, also one without cells.
+    pub(super) fn begin_row(&mut self) {
+        self.covered = self.covered.map(|rows| rows.saturating_sub(1));
     }
 
     /// Lets the open cell cover this many further columns.
     pub(super) fn widen_cell(&mut self, columns: usize) {
-        self.wider_by = u32::try_from(columns).unwrap_or(SPAN_MAX);
+        self.wider_by = columns.min(MERGED_COLUMNS_MAX.saturating_sub(self.starts.len()));
     }
 
     fn end_cell(&mut self, plain: &mut String) {
@@ -50,7 +53,7 @@ impl Grid {
     /// Marks an empty line of a cell, whose other lines then still match those of the cell beside it.
     pub(super) fn end_line(&self, plain: &mut String) {
         if let [_, .., start] = self.starts[..]
-            && plain[start..].rsplit('\n').next().is_some_and(|line| line.trim().is_empty())
+            && plain[start..].trim_end_matches([' ', '\t', '\r']).chars().last().is_none_or(|last| last == '\n')
         {
             plain.push('–');
         }
@@ -72,10 +75,6 @@ impl Grid {
             });
             let row = Vec::from_iter(cells).join(" | ");
             plain.replace_range(first.., &row);
-        }
-        if !starts.is_empty() {
-            self.covered.iter_mut().for_each(|rows| *rows = rows.saturating_sub(1));
-            while self.covered.pop_if(|rows| *rows == 0).is_some() {}
         }
     }
 }

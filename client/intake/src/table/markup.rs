@@ -18,7 +18,8 @@ pub(super) fn text(cell: &str, reading: Reading) -> String {
         return cell.to_owned();
     }
     let shown = if reading == Reading::Full { without_unshown(cell) } else { cell.to_owned() };
-    let (mut pieces, mut layout) = (shown.split('<'), Layout::default());
+    let (mut pieces, mut layout) =
+        (shown.split('<'), Layout { keeps_pictures: cell.len() > crate::DOCUMENT_BYTES_MAX, ..Layout::default() });
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let (tag, rest) = piece.split_once('>').unwrap_or_default();
@@ -36,7 +37,10 @@ pub(super) fn text(cell: &str, reading: Reading) -> String {
     }
     layout.grid.end_row(&mut plain);
     // The source's own indentation shows nothing. Blanks that were typed may put a title above its column.
-    let typed = entities::decode_basic(&Vec::from_iter(plain.lines().map(str::trim_ascii_start)).join("\n"));
+    if reading == Reading::Full {
+        plain = Vec::from_iter(plain.lines().map(str::trim_ascii_start)).join("\n");
+    }
+    let typed = entities::decode_basic(&plain);
     let has_columns = reading == Reading::Full && typed.lines().any(|line| line.trim().contains("   "));
     lines(typed.lines().map(|line| if has_columns { line.trim_end() } else { line.trim() }.to_owned()))
 }
@@ -68,11 +72,13 @@ struct Layout {
     grid: Grid,
     /// An item has its marker and no text yet, so a paragraph begins no new line.
     awaits_text: bool,
+    /// The note is too large for a record. It becomes a file, which has room for the data of its pictures.
+    keeps_pictures: bool,
 }
 
 struct List {
     marker: Marker,
-    /// The last number at each indent. Quill nests items by their class, within one list.
+    /// The next number at each indent. Quill nests items by their class, within one list.
     numbers: Vec<u32>,
 }
 
@@ -82,7 +88,12 @@ impl Layout {
         match tag.split([' ', '\r', '\n']).next().unwrap_or_default() {
             "ol" | "ul" => self.lists.push(List::new(tag)),
             "/ol" | "/ul" => _ = self.lists.pop(),
-            "tr" | "/tr" | "table" | "/table" => self.grid.end_row(plain),
+            "table" | "/table" => std::mem::take(&mut self.grid).end_row(plain),
+            "/tr" => self.grid.end_row(plain),
+            "tr" => {
+                self.grid.end_row(plain);
+                self.grid.begin_row();
+            }
             "td" | "th" => {
                 let [rows, columns] = ["rowspan=", "colspan="].map(|name| number_after(name, tag).unwrap_or(1));
                 self.grid.begin_cell(plain, rows, columns);
@@ -93,7 +104,7 @@ impl Layout {
                 self.awaits_text = true;
                 return true;
             }
-            name if name == "v:imagedata" || (name == "img" && tag.contains("data:")) => {
+            name if name == "v:imagedata" || (name == "img" && tag.contains("data:") && !self.keeps_pictures) => {
                 *plain += PICTURE;
                 return true;
             }
@@ -109,7 +120,7 @@ impl Layout {
 impl List {
     fn new(tag: &str) -> Self {
         let marker = marker_of(tag).unwrap_or(if tag.starts_with("ul") { Marker::Bullet } else { Marker::Number });
-        Self { marker, numbers: vec![number_after("start=", tag).unwrap_or(1).saturating_sub(1)] }
+        Self { marker, numbers: vec![number_after("start=", tag).unwrap_or(1)] }
     }
 
     /// Counts an item, and returns the beginning of its line.
@@ -119,10 +130,11 @@ impl List {
             Marker::Number => [Marker::Number, Marker::Letter, Marker::Roman][indent % 3],
             other => other,
         });
-        self.numbers.resize(indent + 1, 0);
-        let (number, is_counted) = (&mut self.numbers[indent], !matches!(marker, Marker::Bullet | Marker::Box { .. }));
-        *number = number_after(" value=", tag).unwrap_or(number.saturating_add(is_counted.into()));
-        marker.text(*number, depth + indent)
+        self.numbers.resize(indent + 1, 1);
+        let number = number_after(" value=", tag).unwrap_or(self.numbers[indent]);
+        let is_counted = !matches!(marker, Marker::Bullet | Marker::Box { .. });
+        self.numbers[indent] = number.saturating_add(is_counted.into());
+        marker.text(number, depth + indent)
     }
 }
 

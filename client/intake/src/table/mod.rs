@@ -57,7 +57,7 @@ use fields::Fields;
 use header::Heading;
 use numbering::Numbering;
 use plantao_client_words::titles;
-use rows::{Origin, Row};
+use rows::{Continuation, Origin, Row};
 use std::collections::HashMap;
 use std::io;
 use std::ops::ControlFlow;
@@ -193,7 +193,7 @@ impl Table {
         // A row waits for the next one, which may be the rest of its text.
         let mut waiting = None::<Row>;
         rows.each(&mut |mut row| {
-            let continues = row.may_continue && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
+            let continues = self.may_continue(&row) && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
             if row.line <= self.header_line
                 || row.is_empty()
                 || row.is_footer(continues)
@@ -202,8 +202,8 @@ impl Table {
                 return ControlFlow::Continue(());
             }
             let is_full = row.cells.len() >= width;
-            let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty())
-                || row.cut_at.is_some_and(|column| self.is_clinical_text(column));
+            let has_extra =
+                row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty()) || self.is_cut(&row);
             match origin {
                 Origin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
                 // Some programs omit empty trailing values, but then in all rows. If only the last row is short, it is truncated.
@@ -228,6 +228,22 @@ impl Table {
         })?;
         let _ = waiting.map(visit);
         Ok(())
+    }
+
+    /// Some programs omit empty trailing values, so a short row is one of its own unless it lacks its date.
+    fn may_continue(&self, row: &Row) -> bool {
+        let date = self.headings.iter().position(|heading| heading.meaning() == Some(Meaning::Date));
+        match row.continuation {
+            Some(Continuation::LackingValues) => date.is_some_and(|column| {
+                row.cells.get(column).is_none_or(|cell| !cell.starts_with(|it: char| it.is_ascii_digit()))
+            }),
+            other => other.is_some(),
+        }
+    }
+
+    /// Whether a separator without quotes has cut a row's clinical text, and pushed an empty value beyond the titles.
+    fn is_cut(&self, row: &Row) -> bool {
+        row.cells.len() > self.headings.len() && row.cut_at.is_some_and(|column| self.is_clinical_text(column))
     }
 
     /// Whether a row of a table of records ends within its clinical text.

@@ -2,12 +2,16 @@
 
 use super::rows::Rows;
 use super::{Table, cells};
+use crate::fault::Fault;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 
 /// The titles of the added columns. They are ignored when the file is imported again.
 pub(super) const TITLES: [&str; 2] = ["Linha original", "Motivo da recusa"];
+
+/// Stands beyond the titles, so the row is refused until somebody has mended it.
+const CUT: &str = "texto cortado: complete-o e apague esta célula";
 
 impl Table {
     /// Writes the header, and the rows that begin on the given lines, each with its reasons.
@@ -30,8 +34,10 @@ impl Table {
         self.each_row(rows, &mut |row| {
             if let Some(mut reasons) = reasons.remove(&row.line) {
                 reasons.dedup();
-                written =
-                    writer.write_record(self.with_reason(&row.cells, [&row.line.to_string(), &reasons.join(" ")]));
+                let mut cells = self.with_reason(&row.cells, [&row.line.to_string(), &reasons.join(" ")]);
+                // As a row of its own, the piece of a note would look whole.
+                cells.extend((row.fault == Some(Fault::UnquotedBreak) || self.is_cut(&row)).then(|| CUT.to_owned()));
+                written = writer.write_record(cells);
             }
             if written.is_err() || reasons.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })?;

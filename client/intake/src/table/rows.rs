@@ -48,10 +48,18 @@ pub(crate) struct Row {
     /// The file ends here, without a line end.
     pub(super) is_unterminated: bool,
     /// The line looks like the rest of the value with which the row before it ends, and that value has no quotes.
-    pub(super) may_continue: bool,
-    /// The row has more values than titles, and the separator after this column has a blank behind it, as in prose.
+    pub(super) continuation: Option<Continuation>,
+    /// The separator after this column has a blank behind it, as in prose.
     pub(super) cut_at: Option<usize>,
     pub(super) marks: Marks,
+}
+
+/// Why a line looks like the rest of the row before it.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Continuation {
+    Prose,
+    /// It has just the values that the row before it lacks.
+    LackingValues,
 }
 
 /// The notes and formatting of a sheet's row.
@@ -95,7 +103,8 @@ impl Row {
         self.filled().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
     }
 
-    /// Whether the row is a total, a comment or a report's footer. If it `may_be_prose`, its first word is not enough.
+    /// Whether the row is a total, a comment or a report's footer. If it `may_be_prose`, its first word is enough only beside a
+    /// date.
     pub(super) fn is_footer(&self, may_be_prose: bool) -> bool {
         let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
         let Some(first) = self.filled().next() else { return false };
@@ -111,6 +120,7 @@ impl Row {
                 || is_among(FOOTER_WORDS, word)
                 || is_among(FOOTER_FILLERS, word)
         };
-        (is_alone && begins_so && !may_be_prose) || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
+        (is_alone && begins_so && (!may_be_prose || first.matches('/').count() == 2))
+            || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
     }
 }

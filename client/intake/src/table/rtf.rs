@@ -138,7 +138,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     let keeps_tabs = has_columns && reading == Reading::Full;
     let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
     // An export may have cut a long note off.
-    if depth == 0 { Ok((plain.to_owned(), differs)) } else { Err(Fault::FormattedText) }
+    if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
 }
 
 /// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
@@ -193,6 +193,7 @@ impl Table {
             "row" => {
                 self.grid.drop_empty_cell(plain);
                 self.grid.end_row(plain);
+                self.grid.begin_row();
                 plain.push('\n');
                 (self.end, self.borders) = (plain.len(), VecDeque::new());
             }

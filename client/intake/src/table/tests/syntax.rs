@@ -37,9 +37,15 @@ fn a_note_with_an_unquoted_line_break_is_refused_whole() {
     let inner = "Paciente;Evolução;Data\nAna;Pode usar\nexceto\ndipirona;15/01/2025\nBia;Alta;15/01/2025\n";
     let quoted = "Paciente;Data;Evolução\nAna;15/01/2025;\"Alta\"\nBia\nCid;15/01/2025;Alta\nDan;15/01/2025\n";
     assert_eq!([last, inner, quoted].map(refused), ["2 4", "2 3 4", ""]);
+    assert_eq!(refused("Paciente;Data;Evolução;Profissional;Obs\nAna;15/01/2025;Dor\nBia;16/01/2025;Alta\n"), "");
     let ending = |line| refused(&format!("Paciente;Data;Evolução\nAna;15/01/2025;Dor\n{line}\n"));
-    let ends =
-        ["Não usar calor;;", "Total de 3 séries", "TENS; gelo; alongamento", "MARÇO 2025;;", "Total: 1 registros"];
+    let ends = [
+        "Não usar calor;;",
+        "Total de 3 séries",
+        "TENS; gelo; alongamento",
+        "Março de 2025;;",
+        "Gerado em 15/01/2025 por Eva",
+    ];
     assert_eq!(ends.map(ending), ["2 3", "2 3", "2 3", "", ""]);
 }
 
@@ -47,6 +53,7 @@ fn a_note_with_an_unquoted_line_break_is_refused_whole() {
 fn a_note_that_an_unquoted_separator_has_cut_is_refused() {
     let text = "Paciente;Data;Evolução;Profissional\nAna;15/01/2025;Dor; não usar calor;\n";
     assert_eq!(read(text).summary(), ["2 ExtraValues"]);
+    assert_ne!(read(&text.replace("Dor", "\"Dor\"")).summary(), ["2 ExtraValues"]);
 }
 
 #[test]

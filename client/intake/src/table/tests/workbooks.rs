@@ -162,6 +162,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1 Dose {\field{\*\fldinst SYMBOL 179 \\f Symbol}{\fldrslt}} 5}",
         &format!(r"{{\rtf1 {}\rquote}}", "longo ".repeat(9_000)),
         "<p>100 <font face=Symbol>m</font>s</p>",
+        &format!("<style>{}</style><p>Alta</p>", "p{} ".repeat(20_000)),
         "<p>Usa <span style='text-decoration: line-through'>dipirona</span></p>",
     ] {
         assert_eq!(note(cell), ["2 FormattedText"], "{cell}");
