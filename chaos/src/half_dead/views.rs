@@ -84,7 +84,8 @@ async fn compare(clinic: &Clinic) -> anyhow::Result<BTreeSet<String>> {
     anyhow::ensure!(!is_good || health.code == Some(0), "status passes, and health says\n{}", health.stdout);
     anyhow::ensure!(is_good || doctor.code != Some(0), "status fails, and doctor passes");
     for (view, text) in [("status", &status.stdout), ("doctor", &doctor.stdout)] {
-        let words = |text: &str| String::from_iter(text.split_whitespace());
+        // Each view measures anew, so figures such as a clock's offset differ.
+        let words = |text: &str| text.replace(|it: char| it.is_whitespace() || it.is_ascii_digit(), "");
         let missing = faults.iter().find(|item| !words(text).contains(&words(&item.what)));
         anyhow::ensure!(missing.is_none(), "{view} lacks {:?}:\n{text}", missing.map(|item| &item.what));
     }

@@ -176,7 +176,8 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
     let copy = world.network.directory().join("copy");
     let attach = ["backup", "attach", copy.to_str().unwrap(), "--folder", "--node", "centro"];
     tool(&world.network, &THREE, 0, "", &attach).await;
-    fs::remove_dir_all(&folder).unwrap();
+    // A deletion could fail at a file that the archiver has just written.
+    fs::rename(&folder, world.network.directory().join("deleted")).unwrap();
     warning(&world, "centro", 2330).await;
     // An installed node may write only within its data directory.
     assert!(world.network.node("centro").data_dir().join("archive.mark").exists());
