@@ -25,9 +25,6 @@ pub(crate) struct Options {
     /// Only check that the options and certificates allow a start
     #[arg(long)]
     pub(crate) check: bool,
-    /// The file from which the next start takes these variables, so that the web app can check it
-    #[arg(long, env = "PLANTAO_WEB_SETTINGS", value_name = "FILE")]
-    pub(crate) settings: Option<PathBuf>,
     /// Directory for certificates, and for uploads in progress, which are encrypted
     #[arg(long, env = "PLANTAO_WEB_DIR", default_value = "/var/lib/plantao-web")]
     pub(crate) dir: PathBuf,

@@ -7,7 +7,9 @@ use plantao_client::process::program::{self, StartCheck};
 use plantao_client::process::recent_log;
 use plantao_message::{Text, text};
 use plantao_proto::public::v1::ReportProcessRequest;
+use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 const REPORT_EVERY: Duration = Duration::from_secs(1);
@@ -15,22 +17,30 @@ const LINES_SENT_MAX: usize = 300;
 /// How long a restart waits for the forms and uploads that are in flight.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
 
+/// Each variable that `web.env` has had since this process began, with its value there now.
+type Changes = BTreeMap<String, Option<String>>;
+
 /// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
-    let start_check = StartCheck::default();
-    let checking = async {
-        loop {
-            sleep(start_check.pause()).await;
-            let _ = rehearse(app, &start_check).await;
-        }
-    };
+    let (start_check, changes) = (StartCheck::default(), watch::Sender::default());
     tokio::select! {
-        () = checking => {}
-        () = report(app, &start_check) => {}
+        () = check_starts(&start_check, changes.subscribe()) => {}
+        () = report(app, &start_check, &changes) => {}
     }
 }
 
-async fn report(app: &App, start_check: &StartCheck) {
+/// Rehearses the next start by the service manager: regularly, and as soon as `changes` is touched. Never returns.
+async fn check_starts(start_check: &StartCheck, mut changes: watch::Receiver<Changes>) {
+    loop {
+        let _ = timeout(start_check.pause(), changes.changed()).await;
+        let variables = changes.borrow_and_update().clone();
+        if let Some(why) = start_check.note(&program::rehearse(&variables).await) {
+            crate::log(format_args!("warning: this web app would not start again: {why}"));
+        }
+    }
+}
+
+async fn report(app: &App, start_check: &StartCheck, changes: &watch::Sender<Changes>) {
     let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
     loop {
         sleep(REPORT_EVERY).await;
@@ -48,26 +58,25 @@ async fn report(app: &App, start_check: &StartCheck) {
         // The monitor logs why a node does not answer.
         let Ok(answer) = node.report_process(report).await else { continue };
         (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, None);
+        changes.send_if_modified(|known| {
+            let mut new = Changes::from_iter(known.keys().map(|name| (name.clone(), None)));
+            let own = answer.settings.into_iter().filter(|(name, _)| name.starts_with("PLANTAO_"));
+            new.extend(own.map(|(name, value)| (name, Some(value))));
+            new.values().any(Option::is_some) && std::mem::replace(known, new) != *known
+        });
         if answer.restart {
-            match prepare_restart(app, start_check).await {
+            match prepare_restart(app).await {
                 Ok(()) => return,
                 Err(why) => obstacle = Some(why),
             }
+            changes.send_modify(|_| {});
         }
     }
 }
 
-async fn rehearse(app: &App, start_check: &StartCheck) -> Result<(), String> {
-    let variables = app.options.settings.as_deref().and_then(|file| program::read_variables(file).ok());
-    let result = program::rehearse(variables.unwrap_or_default()).await;
-    if let Some(why) = start_check.note(&result) {
-        crate::log(format_args!("warning: this web app would not start again: {why}"));
-    }
-    result
-}
-
-async fn prepare_restart(app: &App, start_check: &StartCheck) -> Result<(), Text> {
-    rehearse(app, start_check).await.map_err(Text::Literal)?;
+/// An ordered restart keeps this process's variables.
+async fn prepare_restart(app: &App) -> Result<(), Text> {
+    program::rehearse(&Changes::new()).await.map_err(Text::Literal)?;
     // A form in flight may start an import, so the check for imports comes after this wait.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }

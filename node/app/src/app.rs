@@ -56,10 +56,11 @@ use plantao_node_store::journal::{Journal, Options as JournalOptions};
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic_health::server::HealthReporter;
@@ -116,6 +117,7 @@ pub struct App {
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
     start_check: Arc<StartCheck>,
+    web_settings: watch::Sender<BTreeMap<String, String>>,
     metrics: Option<MetricsServer>,
 }
 
@@ -289,6 +291,7 @@ impl App {
             restart,
             restart_orders: Some(restart_orders),
             start_check: Arc::default(),
+            web_settings: watch::Sender::default(),
             metrics,
         };
         app.serve(config, health, survivors, invitations, doorway, started)?;
@@ -372,6 +375,11 @@ impl App {
     /// Returns the receiver of operators' orders to restart this process. Only the first caller gets it.
     pub fn take_restart_orders(&mut self) -> Option<mpsc::Receiver<RestartOrder>> {
         self.restart_orders.take()
+    }
+
+    /// Returns where the process puts the variables of `web.env`.
+    pub fn web_settings(&self) -> watch::Sender<BTreeMap<String, String>> {
+        self.web_settings.clone()
     }
 
     /// Returns where the process notes whether it would start again. Otherwise the node does not count as a spare.

@@ -14,7 +14,7 @@ use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 /// A restart order expires if the web app has not fetched it within this time, so that it cannot fire hours later. Web apps
@@ -33,6 +33,8 @@ pub struct Processes {
     /// Each web app's last report, by address. The report stays after the web app exits, because its log is needed most then.
     reports: Arc<Mutex<BTreeMap<String, Report>>>,
     orders: mpsc::Sender<RestartOrder>,
+    /// The variables of this server's `web.env`.
+    pub(crate) web_settings: watch::Receiver<BTreeMap<String, String>>,
 }
 
 struct Report {
@@ -42,8 +44,13 @@ struct Report {
 }
 
 impl Processes {
-    pub fn new(requests: Requests, pages: Pages, orders: mpsc::Sender<RestartOrder>) -> Self {
-        Self { requests, pages, reports: Arc::default(), orders }
+    pub fn new(
+        requests: Requests,
+        pages: Pages,
+        orders: mpsc::Sender<RestartOrder>,
+        web_settings: watch::Receiver<BTreeMap<String, String>>,
+    ) -> Self {
+        Self { requests, pages, reports: Arc::default(), orders, web_settings }
     }
 
     /// Lists this node's process and then each expected web app, with the last `lines` lines of each log.
@@ -105,7 +112,7 @@ impl Processes {
         reports.insert(page, Report { process, at: Instant::now(), ordered_at: None });
         // `Pages` limits the number of expected web apps, which bounds this map.
         reports.retain(|page, _| expected.iter().any(|(address, _)| address == page));
-        ReportProcessResponse { restart, needs_log }
+        ReportProcessResponse { restart, needs_log, ..Default::default() }
     }
 
     fn reports(&self) -> MutexGuard<'_, BTreeMap<String, Report>> {

@@ -4,11 +4,13 @@
 use super::ConfigArguments;
 use plantao_client::process::program::{self, StartCheck};
 use plantao_node_app::config::Config;
+use plantao_node_base::work::blocking;
 use plantao_node_services::processes::RestartOrder;
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
-use tokio::sync::mpsc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 use tracing::warn;
 
@@ -27,7 +29,7 @@ pub(super) async fn agreed(
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
         let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
-        let answer = program::rehearse(BTreeMap::new()).await.and_then(ports);
+        let answer = program::rehearse(&BTreeMap::new()).await.and_then(ports);
         if let Some(why) = start_check.note(&answer) {
             warn!(why, "this node would not start again");
         }
@@ -37,6 +39,22 @@ pub(super) async fn agreed(
         }
     }
     std::future::pending().await
+}
+
+/// Keeps `settings` equal to the variables in `web.env`, which is closed to the web app itself. Never returns.
+pub(super) async fn follow_web_settings(
+    arguments: &ConfigArguments,
+    settings: watch::Sender<BTreeMap<String, String>>,
+) {
+    const READ_EVERY: Duration = Duration::from_secs(5);
+    loop {
+        let file = arguments.config.with_file_name("web.env");
+        // A server without a web app has no such file.
+        if let Ok(Ok(variables)) = blocking(move || program::read_variables(&file)).await {
+            settings.send_replace(variables);
+        }
+        sleep(READ_EVERY).await;
+    }
 }
 
 fn addresses(config: &Config) -> Vec<SocketAddr> {

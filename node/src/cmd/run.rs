@@ -113,6 +113,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
     tokio::select! {
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
         _ = interrupt.recv() => info!(signal = "INT", "stopping"),
+        () = restart::follow_web_settings(arguments, app.web_settings()) => {}
         stopped = fatal => {
             let stopped = stopped.context(Phrase("server-node-supervisor-task-panicked"))?;
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");

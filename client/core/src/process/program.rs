@@ -38,13 +38,19 @@ pub fn read_variables(file: &Path) -> io::Result<BTreeMap<String, String>> {
     Ok(lines.filter_map(|line| line.split_once('=')).map(variable).collect())
 }
 
-/// Runs the installed program with this one's arguments, `--check` and these further variables.
+/// Runs the installed program with this one's arguments, `--check` and these changes of its variables. `None` removes one.
 ///
 /// # Errors
 /// The installed program would not start. The text gives the reason.
-pub async fn rehearse(variables: BTreeMap<String, String>) -> Result<(), String> {
+pub async fn rehearse(changes: &BTreeMap<String, Option<String>>) -> Result<(), String> {
     let mut command = tokio::process::Command::from(command());
-    let running = command.arg("--check").envs(variables).stdin(Stdio::null()).kill_on_drop(true).output();
+    for (name, value) in changes {
+        match value {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+    let running = command.arg("--check").stdin(Stdio::null()).kill_on_drop(true).output();
     let ended = tokio::time::timeout(REHEARSAL_TIME_MAX, running).await.unwrap_or_else(|late| Err(late.into()));
     let why = match ended {
         Ok(output) if output.status.success() => return Ok(()),

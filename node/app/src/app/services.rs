@@ -360,7 +360,12 @@ impl App {
             gate: self.gate(),
             channels: self.core.channels.clone(),
             findings,
-            processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
+            processes: Processes::new(
+                self.requests.clone(),
+                about.pages.clone(),
+                self.restart.clone(),
+                self.web_settings.subscribe(),
+            ),
         };
         let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
         let (requests, zone) = (self.requests.clone(), config.links.zone.clone());

@@ -36,9 +36,14 @@ impl rpc::public::PageProcessService for Processes {
         &self,
         request: Request<ReportProcessRequest>,
     ) -> Result<Response<ReportProcessResponse>, Status> {
-        if peer_identity(&request)?.identity.kind() != Some(Kind::Web) {
+        let caller = peer_identity(&request)?.identity.clone();
+        if caller.kind() != Some(Kind::Web) {
             return Err(status(&Error::Denied));
         }
-        Ok(Response::new(self.take_report(request.into_inner())))
+        let mut answer = self.take_report(request.into_inner());
+        if caller.to_string().ends_with(&format!("/node-{}", self.requests.node())) {
+            answer.settings.extend(self.web_settings.borrow().clone());
+        }
+        Ok(Response::new(answer))
     }
 }

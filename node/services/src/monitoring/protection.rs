@@ -105,7 +105,9 @@ impl Protection {
 
     /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
     pub(crate) async fn prove(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
-        let holds = silent.is_empty() && self.last_proof().flatten().is_some_and(|last| copies(&last).holds);
+        let last = self.last_proof().flatten();
+        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| copies(last).holds);
+        let accepts_old = accepts_old && last.is_some();
         let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
         let prover = self.prover.clone().without(silent);
         let proving = async move {

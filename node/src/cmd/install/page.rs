@@ -43,7 +43,7 @@ impl Page<'_> {
         }
         let lines: String = settings.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
         write_durably(&self.settings_file(), lines.as_bytes())?;
-        // It holds no secret, and the web app reads it to check that it would start again.
+        // It holds no secret, and the node reads it for the web app's check of its next start.
         Ok(std::fs::set_permissions(self.settings_file(), std::fs::Permissions::from_mode(0o644))?)
     }
 
@@ -74,9 +74,7 @@ impl Page<'_> {
         } else {
             service::check_free(&[http, https])?;
             let (service, _, log) = self.places()?;
-            let mut command = Command::new(program);
-            let process =
-                service.spawn(command.envs(&settings).env("PLANTAO_WEB_SETTINGS", self.settings_file()), &log)?;
+            let process = service.spawn(Command::new(program).envs(&settings), &log)?;
             self.console.say(text!("install-page-process", process = process.id(), log = log.display()));
             Started::Process { process, log }
         };
