@@ -390,7 +390,7 @@ async function deliver(event, ask, state) {
     if (isDoubtful) await look(state);
     else if ((state.route === "door" || desk === "rehearsal") && Date.now() - lookedAt > LOOK_EVERY_MS) event.waitUntil(look(state));
     const isUseless = desk === "silent" ? ask.method !== "GET" || !isPerson : desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/";
-    const isHeld = state.route === "local" && (isLocked || isUseless);
+    const [route, isHeld] = [state.route, state.route === "local" && (isLocked || isUseless)];
     try {
       const answer = isHeld ? undefined : await attempt(request, ask, state, deadline);
       if (answer) return answer;
@@ -399,8 +399,8 @@ async function deliver(event, ask, state) {
       expectUnanswered(error);
       if (!(await maySend(request, ask))) break;
     }
-    // A look may have ended this try a moment ago, and without internet the next one takes seconds.
-    if (!isHeld && !(needsCard && Date.now() - lookedAt < RETRY_MS)) await look(state);
+    // A move or a look may have ended this try a moment ago, and another look would wait seconds for the silent computer.
+    if (!isHeld && state.route === route && !(needsCard && Date.now() - lookedAt < RETRY_MS)) await look(state);
     if (goesToCard(request, ask) || (refusal === REASONS.suspended && request.destination === "image")) break;
     if (tries > 0) await pause(RETRY_MS);
   }
