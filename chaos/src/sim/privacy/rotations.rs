@@ -83,7 +83,12 @@ impl Rotations {
     pub(super) async fn check_paper(&mut self, office: &PrivacyClients, findings: &RefCell<Findings>) {
         let request =
             admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new(), ..Default::default() };
-        let checked = async { anyhow::Ok(self.node(office)?.check_paper(request).await?) };
+        let checked = async {
+            let node = self.node(office)?;
+            // The end of the faults cancels a call, whose half-made connection fails the next call to that node.
+            let _ = node.get_status().await;
+            anyhow::Ok(node.check_paper(request).await?)
+        };
         if let Err(error) = checked.await {
             findings.borrow_mut().add("paper", format!("the newest paper passphrase is not accepted: {error:#}"));
         }
