@@ -42,6 +42,8 @@ impl FaultScenario {
     const CUTS: Self = Self { profile: Profile::Standard.name(), faults: &[Kind::Isolate], ..Self::STORM };
     /// For a request that is applied twice. The run is short, because the duplicate rows soon stop the nodes.
     const LOST_ANSWERS: Self = Self { faults: &[Kind::Isolate, Kind::Pause], seconds: 10, ..Self::STORM };
+    /// For a request that a frozen node holds until it has expired. In a full storm, the duplicate rows stop the nodes first.
+    const PAUSES: Self = Self { faults: &[Kind::Pause], seconds: 30, ..Self::STORM };
     /// For a node that needs a snapshot.
     const AWAY: Self = Self { profile: Profile::Away.name(), seconds: 30, ..Self::CUTS };
     const CLOCKS: Self = Self { faults: &[Kind::Clocks], ..Self::STORM };
@@ -111,9 +113,9 @@ impl BugDetection {
             Bug::StaleBooking => ("linearizable", FaultScenario::CALM, 1),
             Bug::StaleRecord => ("linearizable", FaultScenario::CALM, 1),
             Bug::OutcomeNotKept => ("repetition", FaultScenario::CALM, 1),
-            Bug::OutcomePurgedEarly => ("once", FaultScenario::LOST_ANSWERS, 1),
+            Bug::OutcomePurgedEarly => ("once", FaultScenario::LOST_ANSWERS, 22),
             Bug::RepeatRefused => ("repetition", FaultScenario::CALM, 1),
-            Bug::ExpiredApplied => ("once", FaultScenario::STORM, 1),
+            Bug::ExpiredApplied => ("once", FaultScenario::PAUSES, 1),
             Bug::AuditRowMissing => ("trail", FaultScenario::CALM, 1),
             Bug::AuditChainBroken => ("trail", FaultScenario::CALM, 1),
             // Keys and erasure
