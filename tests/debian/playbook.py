@@ -115,9 +115,7 @@ class Site:
         start = f"""echo $$ >{cgroup}/cgroup.procs; exec systemd-nspawn --quiet --boot \
             --directory {root} --machine {name} --register no --keep-unit --console passive \
             --link-journal no --resolv-conf off --network-namespace-path /run/netns/{name}"""
-        self.containers[name] = subprocess.Popen(
-            ["sh", "-ec", start], stdin=subprocess.DEVNULL
-        )
+        self.containers[name] = subprocess.Popen(["sh", "-ec", start], stdin=subprocess.DEVNULL)
         until(f"ssh on {name}", lambda: self.on(name, "true").returncode == 0)
 
     def switch_off(self, name: str) -> None:
@@ -141,9 +139,7 @@ class Site:
 
     def on(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
         ssh = ["ssh", *self.ssh.split(), f"root@10.9.0.{NUMBERS[name]}", command]
-        return subprocess.run(
-            ssh, stdin=subprocess.DEVNULL, capture_output=True, text=True
-        )
+        return subprocess.run(ssh, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
     def ask(self, command: str) -> Any:
         words = ["plantao", "--output", "json", *command.split()]
@@ -192,9 +188,7 @@ class Site:
 def check_cluster(site: Site) -> None:
     members = site.ask("member list --all")
     names = [member["name"] for member in members["members"]]
-    assert (names, members["voters"]) == (["centro", "cofre", "jardins", "moema"], 3), (
-        members
-    )
+    assert (names, members["voters"]) == (["centro", "cofre", "jardins", "moema"], 3), members
     locks = {lock["name"]: lock["state"] for lock in site.ask("lock status")["locks"]}
     assert locks == dict.fromkeys(UNITS, "locked"), locks
     assert len(site.ask("room list")["rooms"]) == 4
@@ -207,12 +201,8 @@ def check_cluster(site: Site) -> None:
     for unit in UNITS:
         code = f"/dev/shm/{unit}"
         typed = next(site.secrets.glob(f"unlock-code-{unit}*")).read_text().strip()
-        check = (
-            f"echo {typed} >{code}; plantaod lock card --card-file {code} && rm {code}"
-        )
-        assert site.on(unit, check).returncode == 0, (
-            f"the unlock code of {unit} is wrong"
-        )
+        check = f"echo {typed} >{code}; plantaod lock card --card-file {code} && rm {code}"
+        assert site.on(unit, check).returncode == 0, f"the unlock code of {unit} is wrong"
 
     def count_scraped() -> int:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -232,9 +222,7 @@ def check_frozen_programs_return(site: Site) -> None:
     services = "plantaod plantao-web"
     site.on("moema", f"systemctl kill --kill-whom main --signal STOP {services}")
     restarts = f"systemctl show --value --property NRestarts {services}"
-    until(
-        "the watchdog", lambda: site.on("moema", restarts).stdout.split() == ["1", "1"]
-    )
+    until("the watchdog", lambda: site.on("moema", restarts).stdout.split() == ["1", "1"])
     until("a cluster without faults", lambda: not faults(site))
 
 
@@ -247,20 +235,14 @@ def check_wrong_web_settings_are_a_fault(site: Site) -> None:
 def check_no_secret_is_left(site: Site) -> None:
     files = [site.secrets / "recovery-key", *site.secrets.glob("unlock-code-*")]
     secrets = [file.read_text().strip() for file in files]
-    links = [
-        json.loads(file.read_text())["link"] for file in site.secrets.glob("link-*")
-    ]
+    links = [json.loads(file.read_text())["link"] for file in site.secrets.glob("link-*")]
     assert len(secrets) == 1 + len(UNITS) and links
     assert not any(secret in site.log for secret in secrets + links)
     patterns = " ".join(f"-e {secret}" for secret in secrets)
     places = "/etc /root /run /tmp /var/tmp /var/log /var/lib/plantao* /media /dev/shm"
     for name in [*UNITS, "cofre"]:
-        search = (
-            f"grep -rlsF -D skip {patterns} {places}; find {places} -name 'root-*.key'"
-        )
-        found = site.on(
-            name, f"{search}; journalctl | grep -F {patterns}; echo searched"
-        ).stdout
+        search = f"grep -rlsF -D skip {patterns} {places}; find {places} -name 'root-*.key'"
+        found = site.on(name, f"{search}; journalctl | grep -F {patterns}; echo searched").stdout
         assert found == "searched\n", f"{name}: {found}"
 
 
