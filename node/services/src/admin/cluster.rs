@@ -11,7 +11,6 @@ use crate::monitoring::finding::Finding;
 use crate::monitoring::findings::Findings;
 use crate::monitoring::health::{self, Timeline};
 use crate::monitoring::links;
-use plantao_domain::NodeId;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
 use plantao_node_data::requests::Requests;
@@ -67,7 +66,7 @@ impl rpc::admin::ClusterService for AdminServices {
             let lock = self.about.locks.may_hold_old_keys(member.id).ok().flatten();
             let (is_locked, may_hold_old_keys) = (lock.is_some(), lock == Some(true));
             v1::Member {
-                medium: crate::members::medium(self.requests.view(), NodeId(member.id)).unwrap_or_default(),
+                medium: crate::members::medium(self.requests.view(), member.id).unwrap_or_default(),
                 disk_fails,
                 is_locked,
                 may_hold_old_keys,

@@ -33,7 +33,7 @@ pub fn peer_address(status: &Status, node: NodeId, joined: &NodeDescription) -> 
 }
 
 /// Returns the kind of disk that a node has declared last. It declares one when it joins, and again with its image directory.
-pub(crate) fn medium(view: &dyn View, node: NodeId) -> Result<String, ViewFault> {
-    let registered = rows::store(view, node)?.map(|store| store.medium);
-    Ok(registered.or(rows::node(view, node)?.map(|row| row.description.medium)).unwrap_or_default())
+pub(crate) fn medium(view: &dyn View, node: u64) -> Result<String, ViewFault> {
+    let registered = rows::store(view, NodeId(node))?.map(|store| store.medium);
+    Ok(registered.or(rows::node(view, NodeId(node))?.map(|row| row.description.medium)).unwrap_or_default())
 }

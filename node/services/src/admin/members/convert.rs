@@ -162,7 +162,7 @@ pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<V
             name: about.name,
             site: about.site,
             country: about.country,
-            medium: crate::members::medium(view, id)?,
+            medium: crate::members::medium(view, id.0)?,
             peer_address: address,
             keyed: about.keyed,
             standing: standing(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),

@@ -243,7 +243,7 @@ impl Cluster {
                 name: one.member.name.clone(),
                 address: one.member.peer_address.clone(),
                 site: description.map(|it| it.site.clone()).unwrap_or_default(),
-                medium: crate::members::medium(requests.view(), NodeId(one.id))?,
+                medium: crate::members::medium(requests.view(), one.id)?,
                 is_voter: one.voter,
                 is_heard: signs.is_some(),
                 is_sound: answers && !consensus.cannot_store(one.id),
