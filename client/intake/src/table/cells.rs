@@ -41,6 +41,13 @@ pub(super) fn clean(cell: &str) -> String {
     }
 }
 
+/// Returns the blanks that [`clean`] takes from the first of several lines, if they put a title above its column.
+pub(super) fn indent_of_columns(cell: &str) -> &str {
+    let (text, is_wide) = (cell.trim(), |blanks: &str| blanks.contains('\t') || blanks.contains("   "));
+    let indent = cell[..cell.len() - cell.trim_start().len()].rsplit(['\r', '\n']).next().unwrap_or_default();
+    if is_wide(indent) && is_wide(text) && text.contains(['\r', '\n']) { indent } else { "" }
+}
+
 pub(super) fn is_null(cell: &str) -> bool {
     NULLS.iter().any(|null| null.eq_ignore_ascii_case(cell))
 }

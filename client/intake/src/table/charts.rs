@@ -102,11 +102,15 @@ impl Visit {
         let (mut readings, mut images) = ([Vec::new(), Vec::new()], Vec::new());
         for field in fields.take_all(Meaning::Text) {
             let heading = &fields.table.headings[field.column];
-            let plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
+            let mut plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
+            if plain.text == field.text {
+                plain.text.insert_str(0, cells::indent_of_columns(&fields.row.cells[field.column]));
+            }
             for (paragraphs, text) in readings.iter_mut().zip([plain.text, plain.first_reading]) {
                 let is_general = !heading.is(Meaning::Text, Detail::Labelled) && paragraphs.is_empty();
+                let gap = if text.starts_with([' ', '\t']) { '\n' } else { ' ' };
                 if !text.is_empty() {
-                    paragraphs.push(if is_general { text } else { format!("{}: {text}", heading.label) });
+                    paragraphs.push(if is_general { text } else { format!("{}:{gap}{text}", heading.label) });
                 }
             }
         }

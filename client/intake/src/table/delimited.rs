@@ -306,10 +306,13 @@ impl<'a> Records<'a> {
         }
         let width = self.dialect.width;
         let is_unlike_a_row = scan.values < width || !(self.was_spaced || first.bytes.iter().any(u8::is_ascii_digit));
-        // Excel fills a short row with separators, also that of a title such as "Março de 2025".
+        // Excel fills a short row with separators, also that of a name or of a title such as "Março de 2025".
         let mut filled = first.bytes.split(|byte| *byte == self.dialect.separator);
         let is_sentence = |text: &[u8]| {
-            text.split(u8::is_ascii_whitespace).count() > 2 && !matches!(text, [.., b' ', b'2', b'0', _, _])
+            let words = || text.split(u8::is_ascii_whitespace);
+            let is_name = text.iter().any(u8::is_ascii_lowercase)
+                && words().all(|word| word.len() <= "dos".len() || !word[0].is_ascii_lowercase());
+            words().count() > 2 && !is_name && !matches!(text, [.., b' ', b'2', b'0', _, _])
         };
         let is_filled_up = filled.next().is_some_and(is_sentence) && filled.all(<[u8]>::is_empty);
         let is_prose = is_filled_up || (is_unlike_a_row && self.dialect.count_values(&first.bytes) == 1);

@@ -60,6 +60,12 @@ pub(super) fn without_unshown(cell: &str) -> String {
         {
             shown += &html[at..from];
             at = from + length + end.len();
+            // Word hides a drawing in a comment, and usually adds a plain picture for other browsers.
+            let has_plain_one =
+                ["<![if !vml]", "<!--[if !vml]"].iter().any(|it| lower[at..].trim_start().starts_with(it));
+            if lower[from..at].contains("<v:imagedata") && !has_plain_one {
+                shown += "<v:imagedata>";
+            }
         }
         shown + &html[at..]
     })

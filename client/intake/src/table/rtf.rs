@@ -67,6 +67,8 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     let (mut fonts, mut table) = (Fonts::default(), Table::default());
     // Two tabs in a row skip a column.
     let has_columns = rest.contains("\\tab\\tab") || rest.contains("\\tab \\tab");
+    // A writer repeats each number of a list as text, for readers that do not count.
+    let has_list_texts = rest.contains("\\pntext") || rest.contains("\\listtext");
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
         let mut is_unicode = false;
@@ -111,9 +113,14 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
                 let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
                 if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
                     || UNREAD.contains(&word)
+                    || (!has_list_texts && (word == "pnlvlbody" || (word == "ls" && is_shown)))
                     || (misleads && hidden_from.is_none())
                 {
                     return Err(Fault::FormattedText);
+                }
+                if let Some(address) = link_address(word, rest).filter(|_| reading == Reading::Full) {
+                    plain.extend(["<", address, "> "]);
+                    differs = true;
                 }
                 if reading == Reading::Full
                     && is_shown
@@ -153,6 +160,18 @@ fn add_sign(plain: &mut String, word: &str, has_columns: bool) -> bool {
         },
     }
     true
+}
+
+/// Returns the address of a link whose instruction begins here, unless the link's text shows it.
+fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
+    const FIELD_BYTES_MAX: usize = 2_000;
+    let field =
+        Some(rest).filter(|_| word == "fldinst").map(|rest| &rest[..rest.floor_char_boundary(FIELD_BYTES_MAX)])?;
+    let (instruction, result) = field.split_once("\\fldrslt")?;
+    let address =
+        instruction.split_once("HYPERLINK")?.1.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
+    let shown = address.trim_start_matches("mailto:").rsplit("://").next()?.trim_end_matches('/');
+    Some(address).filter(|_| !address.starts_with('\\') && !result.contains(shown))
 }
 
 /// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.

@@ -44,9 +44,10 @@ fn a_note_with_an_unquoted_line_break_is_refused_whole() {
         "Total de 3 séries",
         "TENS; gelo; alongamento",
         "Março de 2025;;",
+        "Maria da Silva;;",
         "Gerado em 15/01/2025 por Eva",
     ];
-    assert_eq!(ends.map(ending), ["2 3", "2 3", "2 3", "", ""]);
+    assert_eq!(ends.map(ending), ["2 3", "2 3", "2 3", "", "", ""]);
 }
 
 #[test]

@@ -123,6 +123,17 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
             "Dor;febre;frio\nNão está\na;b;c",
         ),
         ("{\\rtf1 Ver {\\*\\shppict{\\pict 89}}{\\nonshppict{\\pict 01}}}\0", "Ver [imagem não importada]", "Ver \0"),
+        ("\tD\tE\nDor\t\t+", "\tD\tE\nDor\t\t+", "D\tE\nDor\t\t+"),
+        (
+            "<p>Mapa <!--[if gte vml 1]><v:imagedata/><![endif]--></p>",
+            "Mapa [imagem não importada]",
+            "Mapa <!--[if gte vml 1]><v:imagedata/><![endif]-->",
+        ),
+        (
+            r"{\rtf1{\field{\*\fldinst HYPERLINK https://lab.example/1}{\fldrslt laudo}}}",
+            "<https://lab.example/1> laudo",
+            "laudo",
+        ),
         ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
         (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
     ] {
@@ -155,6 +166,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}TENS 100 {\f1 m}s}",
         r"{\rtf1 Joelho{\footnote evitar carga}}",
+        r"{\rtf1{\*\pn\pnlvlbody\pndec}Ponte\par Prancha}",
         r"{\rtf1 Gestante {\field{\*\fldinst FORMCHECKBOX}{\fldrslt}}}",
         r"{\rtf1 Joelho{\shp{\*\shpinst{\shptxt evitar carga}}}}",
         r"{\rtf1 Flex\'e3o do joe",
