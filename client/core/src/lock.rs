@@ -6,7 +6,7 @@
 //! ```
 //! Readers of a key do not need this module. A writer uses [`place_of`], and then [`save`] instead of a directory sync.
 
-use plantao_message::Phrase;
+use plantao_message::text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read as _, Write as _};
@@ -83,9 +83,8 @@ impl KeyFolder {
 
     /// Sends one request to the unlock service. Fails if the service does not run, or reports a failure.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> io::Result<T> {
-        let mut stream = UnixStream::connect(self.socket()).map_err(|error| {
-            io::Error::new(error.kind(), Phrase("server-service-plantao-unlock-not-running").local())
-        })?;
+        let mut stream = UnixStream::connect(self.socket())
+            .map_err(|error| io::Error::new(error.kind(), text!("server-service-plantao-unlock-not-running")))?;
         stream.set_read_timeout(Some(ANSWER_TIME_MAX))?;
         stream.set_write_timeout(Some(ANSWER_TIME_MAX))?;
         stream.write_all(&Zeroizing::new(serde_json::to_vec(request)?))?;

@@ -41,7 +41,7 @@ impl rpc::public::PageProcessService for Processes {
             return Err(status(&Error::Denied));
         }
         let mut answer = self.take_report(request.into_inner());
-        if caller.to_string().ends_with(&format!("/node-{}", self.requests.node())) {
+        if crate::monitoring::pages::is_installed_with(&caller.to_string(), self.requests.node().0) {
             answer.settings.extend(self.web_settings.borrow().clone());
         }
         Ok(Response::new(answer))

@@ -15,6 +15,7 @@ use plantao_domain::command::Tag;
 use plantao_domain::lock::rows::lock;
 use plantao_domain::lock::{Lock, NoteLock};
 use plantao_domain::{Command, NodeId, rows};
+use plantao_message::Text;
 use plantao_node_base::work::{blocking, may_block};
 use plantao_node_data::requests::propose_as_node;
 use plantao_text::lock::Closure;
@@ -61,7 +62,7 @@ pub struct BoxState {
 pub(super) struct Condition {
     pub(super) lacks_keeper: bool,
     pub(super) card_checked_ms: Option<i64>,
-    pub(super) fault: Option<String>,
+    pub(super) fault: Option<Text>,
 }
 
 #[derive(Default)]
@@ -129,8 +130,10 @@ impl Locks {
         let folder = folder.clone();
         let state = blocking(move || folder.call::<BoxState>(&Request::Keepers(keepers))).await?;
         self.0.own.send_modify(|own| match &state {
-            Ok(state) => (own.fault, own.card_checked_ms) = (state.fault.clone(), Some(state.card_checked_ms)),
-            Err(error) => own.fault = Some(error.to_string()),
+            Ok(state) => {
+                (own.fault, own.card_checked_ms) = (state.fault.clone().map(Text::Literal), Some(state.card_checked_ms))
+            }
+            Err(error) => own.fault = Some(Text::of(error)),
         });
         state
     }

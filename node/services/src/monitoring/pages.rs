@@ -305,10 +305,9 @@ impl Known {
 
     /// Prefers the page that was installed with the node, and its newest address.
     fn own_address(&self, node: u64) -> Option<String> {
-        let installed = format!("/node-{node}");
         // A page without `--host` calls itself `localhost`, which leads nobody else to it.
         let named = self.pages.iter().filter(|(address, _)| !address.starts_with("localhost:"));
-        let best = named.max_by_key(|(_, page)| (page.identity.ends_with(&installed), page.first_call));
+        let best = named.max_by_key(|(_, page)| (is_installed_with(&page.identity, node), page.first_call));
         best.map(|(address, _)| address.clone())
     }
 
@@ -319,6 +318,11 @@ impl Known {
         self.pages = calling;
         retired.into_keys().collect()
     }
+}
+
+/// Whether `identity` is that of the web app that was installed with `node`.
+pub(crate) fn is_installed_with(identity: &str, node: u64) -> bool {
+    identity.ends_with(&format!("/node-{node}"))
 }
 
 /// The address reaches terminals and e-mails.
