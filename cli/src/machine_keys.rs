@@ -111,6 +111,21 @@ impl MachineKeys {
         Ok(keys)
     }
 
+    /// Leaves out the operator's certificates that may be on the server of `successor`, which has the same name. Those are all
+    /// that the CA has not issued before the successor's own.
+    pub(crate) fn leave_out_those_of(
+        &mut self,
+        successor: &NodeStanding,
+        authority: &Authority,
+    ) -> Result<(), Failure> {
+        let (issued, shared) = (authority.list()?, identities(authority.cluster(), successor));
+        let own = issued.iter().filter(|record| shared.first() == Some(&record.identity));
+        let joined_at = own.map(|record| record.not_before).min().unwrap_or(i64::MIN);
+        let is_earlier = |serial: &str| issued.iter().any(|it| it.serial == serial && it.not_before < joined_at);
+        self.certificates.retain(|one| !shared.contains(&one.identity) || is_earlier(&one.serial));
+        Ok(())
+    }
+
     /// Lists the certificates, before the operator confirms.
     pub(crate) fn announce(&self, session: &Session) {
         self.warnings.iter().for_each(|warning| session.advise(warning));

@@ -195,6 +195,33 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     let certificates = site.run("centro", "plantao pki list --lang en");
     let is_revoked = |node| certificates.lines().any(|line| line.contains(node) && line.contains("revoked"));
     assert_eq!(["node/3", "node/4"].map(is_revoked), [true, false], "{certificates}");
+    a_repeat_revokes_what_the_first_run_could_not(&mut site);
+    files_from_before_a_restore_are_not_those_of_the_node_with_their_id(&site);
+}
+
+/// The old server still works during the first run, so it keeps its certificates.
+fn a_repeat_revokes_what_the_first_run_could_not(site: &mut Site) {
+    let asking = request(site, "outra", "jardins", "--site sul");
+    site.run("outra", &asking);
+    let replace = add("outra", "jardins", "--reason troca --confirm jardins").replace(" add ", " replace ");
+    refused(site, "centro", &replace, 0, "plantao pki revoke");
+    install(site, "outra", &take("outra"));
+    site.until("centro", "plantao member show 4 -o json", 0, "\"standing\": \"removed\"");
+    let revoked = || site.run("centro", "plantao pki list --lang en | grep revoked");
+    assert!(!revoked().contains("web/node-4"));
+    site.until("centro", &format!("{replace} -o json"), 0, "\"changed\": true");
+    assert!(revoked().contains("web/node-4") && !revoked().contains("node-5"), "{}", revoked());
+    assert_eq!(document(site, "centro", &replace)["changed"], false);
+}
+
+/// The note and the answer are changed to what they would be on the two sides of a restore.
+fn files_from_before_a_restore_are_not_those_of_the_node_with_their_id(site: &Site) {
+    site.run("centro", "cd /media/autoridade/requests && mv 5_* 5_77_1.csr");
+    refused(site, "centro", &add("outra", "jardins", ""), 2, "node 5, which has left");
+    let mut answer = ApplyResponse::from_text(&fs::read(site.path("outra.answer")).unwrap()).unwrap();
+    answer.joined.as_mut().unwrap().incarnation += 1;
+    fs::write(site.path("outra.answer"), answer.to_text()).unwrap();
+    refused(site, "outra", &take("outra"), 1, "the answer is for another node");
 }
 
 fn the_off_site_server_never_asks_for_the_recovery_key(site: &mut Site) {

@@ -115,7 +115,8 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         let (place, authority) = (Place::New { keyed: !args.off_site }, &args.authority.open(session)?);
         let admission = Admission { session, authority, name, place, country };
         if let Some(files) = files {
-            return request::run(&admission, files, Duration::from_hours(args.hours)).await;
+            let (report, has_changed) = request::run(&admission, files, Duration::from_hours(args.hours)).await?;
+            return session.report_change(report, has_changed).map(|()| Exit::Done);
         }
         invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await?;
         return wait_for_root_key(|unit| unit == admission.name.as_str(), session).await;
@@ -266,14 +267,17 @@ async fn by_files(
     let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
-    let answered_node = files.answered_node(authority)?;
+    let answered_node = files.answered_node(authority, session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
     let country = args.country.or(files.applicant.country.parse().ok());
     let country = country.choose(&old.name, question(session), session).await?;
     refuse_mistake(&files, answered_node, old, members)?;
     if is_done {
         let admission = Admission { session, authority, name, place: Place::New { keyed: old.keyed }, country };
-        return request::run(&admission, files, lifetime).await;
+        let (report, has_changed) = request::run(&admission, files, lifetime).await?;
+        let new = members.nodes.iter().find(|node| Some(node.node_id) == answered_node);
+        let has_revoked = finish_replacement(new.unwrap_or(old), members, authority, session).await?;
+        return session.report_change(report, has_changed || has_revoked).map(|()| Exit::Done);
     }
     removal::refuse_hub(session, old).await?;
     warn_of_outbox(session, members, old);
@@ -281,9 +285,31 @@ async fn by_files(
     let keys = OldKeys::announce(session, old, members, Some(authority)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let place = Place::Of { old: Box::new(old.clone()), reason: args.reason, verdicts: Map::new() };
-    request::run(&Admission { session, authority, name, place, country }, files, lifetime).await?;
+    let (report, has_changed) =
+        request::run(&Admission { session, authority, name, place, country }, files, lifetime).await?;
+    session.report_change(report, has_changed)?;
     block(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
     keys.settle(session).await
+}
+
+/// Shuts out the server that `new` has replaced, if the first run could not: it was cut off, or that server still worked.
+/// Returns whether it has revoked anything.
+async fn finish_replacement(
+    new: &NodeStanding,
+    members: &GetMembersResponse,
+    authority: &Authority,
+    session: &Session,
+) -> Result<bool, Failure> {
+    let Some(old) = members.nodes.iter().find(|node| node.node_id == new.replaces_node_id) else { return Ok(false) };
+    let mut keys = MachineKeys::find(session, vec![old.clone()], Some(authority)).await?;
+    keys.leave_out_those_of(new, authority)?;
+    if keys.certificates.is_empty() {
+        return Ok(false);
+    }
+    let keys = OldKeys::of(keys, old, members, session);
+    let at_once = keys.at_once;
+    block(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
+    keys.settle(session).await.map(|_| at_once)
 }
 
 /// Refuses the files with which a lost server once joined, and a request that was meant to replace another node.
@@ -319,12 +345,15 @@ impl OldKeys {
         members: &GetMembersResponse,
         authority: Option<&Authority>,
     ) -> Result<Self, Failure> {
-        let keys = MachineKeys::find(session, vec![old.clone()], authority).await?;
+        Ok(Self::of(MachineKeys::find(session, vec![old.clone()], authority).await?, old, members, session))
+    }
+
+    fn of(keys: MachineKeys, old: &NodeStanding, members: &GetMembersResponse, session: &Session) -> Self {
         let at_once = !answers(members, old) && !keys.include_own(session);
         if at_once {
             keys.announce(session);
         }
-        Ok(Self { keys, at_once })
+        Self { keys, at_once }
     }
 
     /// Revokes the certificates, or says how to do that later.

@@ -1,20 +1,20 @@
 //! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
 //! The CA drive notes the key that each node id went to. So a repeated command tells the same server from one that was wiped and
-//! asks again under the same name, and no request gets a second node id. The drive keeps no answer, because that of a unit has
-//! the root key under the recovery key, which a key rotation would leave behind there.
+//! asks again under the same name, and no request gets a second node id.
 
 use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
 use crate::authority::refuse_untrusted;
-use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
+use crate::output::Report;
 use crate::repeat::Differences;
+use crate::session::Session;
 use clap::Args;
 use plantao_client::identity::Identity;
 use plantao_client::pki::{
-    Authority, IssuedRecord, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in,
+    Authority, GivenId, IssuedRecord, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in,
 };
 use plantao_client::transport::unix_seconds;
 use plantao_message::text;
@@ -23,14 +23,11 @@ use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest};
 use plantao_text::say;
 use prost::Message as _;
 use std::fs;
-use std::io::{self, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 /// A request or an answer has a few KiB, and fifty members add less than 20.
 const FILE_BYTES_MAX: u64 = 256 << 10;
-/// The folder on the CA drive that has the certificate request of each node, in a file named after its id.
-const REQUESTS: &str = "requests";
 
 #[derive(Debug, Args)]
 pub(super) struct FileArgs {
@@ -69,7 +66,7 @@ impl FileArgs {
             || Failure::BadValue { field: "--answer", why: text!("install-not-overwritten", file = out).to_string() };
         let earlier = earlier.map(|bytes| ApplyResponse::from_text(&bytes).ok_or_else(refusal)).transpose()?;
         // A node id is used up by the time that the answer is written, so an unwritable place must fail now.
-        let draft = draft_of(&out);
+        let draft = out.with_added_extension("new");
         let tried = fs::write(&draft, "").and_then(|()| fs::remove_file(&draft));
         tried.map_err(|source| Failure::WriteFile { path: out.clone(), source })?;
         Ok(Some(Files { request, node, applicant, out, earlier }))
@@ -78,20 +75,15 @@ impl FileArgs {
 
 impl Files {
     /// Returns the node id that an earlier run has given to this request. A spare CA drive may lack it, so the answer counts too.
-    pub(super) fn answered_node(&self, authority: &Authority) -> Result<Option<u64>, Failure> {
-        let folder = authority.directory().join(REQUESTS);
-        let noted = || {
-            for file in fs::read_dir(&folder)? {
-                let file = file?.path();
-                if fs::read(&file)? == self.applicant.request_pem.as_bytes() {
-                    return Ok(file.file_prefix().and_then(|id| id.to_str()?.parse().ok()));
-                }
-            }
-            io::Result::Ok(None)
-        };
-        let noted =
-            folder.exists().then(noted).transpose().map_err(|source| Failure::ReadFile { path: folder, source });
-        Ok(noted?.flatten().or_else(|| Some(self.own_answer()?.joined.as_ref()?.node_id)))
+    pub(super) async fn answered_node(&self, authority: &Authority, session: &Session) -> Result<Option<u64>, Failure> {
+        let noted = authority.noted_id(&self.applicant.request_pem)?;
+        let Some(given) = noted.or_else(|| GivenId::of(self.own_answer()?)) else { return Ok(None) };
+        let (leader, members) = leader(&session.admin()?.0).await?;
+        let incarnation = leader.get_status().await?.incarnation;
+        if members.nodes.iter().any(|node| node.node_id == given.node && given.is_reused(incarnation, node.joined_ms)) {
+            return Err(spent(given.node));
+        }
+        Ok(Some(given.node))
     }
 
     /// Returns the answer that is there already, if it is for this request.
@@ -100,7 +92,12 @@ impl Files {
     }
 }
 
-pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Duration) -> Result<Exit, Failure> {
+/// Returns the report for a program, and whether anything has changed.
+pub(super) async fn run(
+    admission: &Admission<'_>,
+    files: Files,
+    lifetime: Duration,
+) -> Result<(Report, bool), Failure> {
     let (Admission { session, authority, name, .. }, applicant) = (admission, &files.applicant);
     compare(admission, &files)?;
     let ((cluster, _), lang) = (session.admin()?, session.out.lang);
@@ -113,10 +110,10 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     );
     session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
 
-    let answered_node = files.answered_node(authority)?;
+    let answered_node = files.answered_node(authority, session).await?;
     let member = growth::member_named(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
     if let (Some(node), None) = (answered_node, member) {
-        return Err(Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() });
+        return Err(spent(node));
     }
     let started = member.filter(|member| member.voter || answers(&members, member));
     let (id, has_changed, answer) = match started {
@@ -134,13 +131,12 @@ pub(super) async fn run(admission: &Admission<'_>, files: Files, lifetime: Durat
     let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
     let mut report = growth::report(id, &super::leader(&cluster).await?.1);
     report.head.insert("not_after".to_owned(), crate::when::rfc3339(until_ms).into());
-    session.report_change(report, has_changed)?;
     if started.is_none() {
         let (until, flags) =
             (session.zone.minute(until_ms, lang), if admission.is_keyed() { "" } else { " --off-site" });
         session.advise(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
     }
-    Ok(Exit::Done)
+    Ok((report, has_changed))
 }
 
 /// Makes sure that a server that has not started has a node id and a valid answer. Also returns whether that changed anything.
@@ -180,7 +176,7 @@ async fn answer(
         ..Default::default()
     };
     let (id, mut answer) = admission.assign_id(request, None).await?;
-    write(&authority.directory().join(REQUESTS).join(format!("{id}.csr")), &applicant.request_pem)?;
+    GivenId::of(&answer).map(|given| authority.note_id(&applicant.request_pem, given)).transpose()?;
     match files.own_answer() {
         Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
             (answer.certificate_pem, answer.page_certificate_pem) =
@@ -189,7 +185,7 @@ async fn answer(
         None => admission.sign(applicant, id, &mut answer)?,
     }
     answer.new_node_certificate_pem = authority.answer(&applicant.request_pem, &new_node, now)?.certificate_pem;
-    write(&files.out, &answer.to_text())?;
+    answer.save(&files.out).map_err(|source| Failure::WriteFile { path: files.out.clone(), source })?;
     admission.record(applicant, id, &answer).await?;
     Ok((id, true, answer))
 }
@@ -202,9 +198,13 @@ fn issued(authority: &Authority, pem: &str) -> Option<IssuedRecord> {
 fn refuse_revoked(authority: &Authority, node: u64) -> Result<(), Failure> {
     let identity = Identity::Node { cluster: authority.cluster().clone(), id: node }.to_string();
     if authority.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some()) {
-        return Err(Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() });
+        return Err(spent(node));
     }
     Ok(())
+}
+
+fn spent(node: u64) -> Failure {
+    Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() }
 }
 
 /// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
@@ -229,21 +229,4 @@ fn compare(admission: &Admission<'_>, Files { request, node, .. }: &Files) -> Re
     }
     admission.country.iter().for_each(|country| differences.compare("--country", &node.country, country));
     differences.refuse_value("--request")
-}
-
-fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    let durably = || {
-        let folder = std::path::absolute(path)?.with_file_name("");
-        fs::create_dir_all(&folder)?;
-        let mut file = fs::File::create(draft_of(path))?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(draft_of(path), path)?;
-        fs::File::open(folder)?.sync_all()
-    };
-    durably().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
-}
-
-fn draft_of(out: &Path) -> PathBuf {
-    out.with_added_extension("new")
 }

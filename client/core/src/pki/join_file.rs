@@ -25,6 +25,11 @@ pub trait JoinFile: Message + Default {
         format!("-----BEGIN {0}-----\n{lines}-----END {0}-----\n", Self::LABEL)
     }
 
+    /// Writes the file durably, or leaves the former one.
+    fn save(&self, path: &std::path::Path) -> std::io::Result<()> {
+        crate::files::write(path, self.to_text().as_bytes(), crate::files::Readers::Everybody)
+    }
+
     /// Reads a file, and ignores any text around the message. Returns `None` if there is no whole message.
     fn from_text(file: &[u8]) -> Option<Self> {
         let text = crate::text_file::decode(file)?;

@@ -5,6 +5,7 @@
 //!   authority.json                 cluster, current root, every certificate issued       0600
 //!   ca.crt                         roots to trust: the current one first, then old ones
 //!   root-<fingerprint>.key         one per root; encrypted if the authority is protected 0600
+//!   requests/                      the request of each server that has joined by files
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
@@ -19,6 +20,7 @@
 mod browser;
 mod error;
 mod follow;
+mod given_ids;
 mod index;
 mod invitation;
 mod join_file;
@@ -34,6 +36,7 @@ mod vault;
 pub use browser::BrowserCertificates;
 pub use error::Error;
 pub use follow::{FollowError, RootFollower};
+pub use given_ids::GivenId;
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code, locked_tls};
 pub use join_file::{JoinFile, applicant_of};

@@ -131,7 +131,9 @@ pub(in crate::cmd) async fn answer(
     if machine.file.exists() {
         let own = installed::identity(&machine.installed_config()?)?;
         let is_own = answer.joined.as_ref().is_some_and(|joined| {
-            joined.node_id == own.node.0 && joined.cluster_id == own.cluster.as_bytes().as_slice()
+            // A restore gives out node ids again, in a later incarnation.
+            (joined.node_id == own.node.0 && joined.incarnation <= own.incarnation)
+                && joined.cluster_id == own.cluster.as_bytes().as_slice()
         });
         ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
         return match machine.unfinished {
