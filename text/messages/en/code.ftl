@@ -1530,7 +1530,7 @@ code-NO_BACKUP = this computer has no backup to restore
     .why = its repository has no snapshot: no backup has finished, or the snapshots were deleted.
 
 code-LINE_TOO_LONG = the line is too long
-    .fix = write one resource per line, and put larger content into an attachment
+    .fix = save any embedded picture or file as a file of its own; in FHIR, write one resource per line
     .why = a line may have at most 1 MiB. A longer one usually has an embedded file, or lacks line breaks.
     .detail = the line is longer than { $line_bytes_max } bytes
 

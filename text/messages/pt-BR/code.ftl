@@ -1538,7 +1538,7 @@ code-NO_BACKUP = este computador não tem backup para restaurar
     .why = o repositório dele não tem snapshots: nenhum backup chegou ao fim, ou eles foram apagados.
 
 code-LINE_TOO_LONG = a linha é longa demais
-    .fix = divida o texto; o que for muito grande vai como arquivo anexo
+    .fix = salve cada imagem ou arquivo embutido como um arquivo à parte; em FHIR, escreva um recurso por linha
     .why = uma linha pode ter até 1 MiB. Acima disso, em geral há um arquivo embutido ou faltam quebras de linha.
     .detail = a linha tem mais de { $line_bytes_max } bytes
 

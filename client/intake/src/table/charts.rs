@@ -54,7 +54,12 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     let allergies = if visit.is_deleted { Vec::new() } else { take_allergies(fields) };
     let has_allergy_column = fields.table.headings.iter().any(|heading| heading.meaning() == Some(Meaning::Allergies));
     if !visit.has_content() && !has_allergy_column {
-        return Err(fields.missing(&[Meaning::Text], "text"));
+        // A note may be only a picture.
+        return Err(if visit.text.is_empty() {
+            fields.missing(&[Meaning::Text], "text")
+        } else {
+            Fault::FormattedText.into()
+        });
     }
     let objection = consent::take(fields, &who);
     // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.

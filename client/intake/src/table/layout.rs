@@ -82,6 +82,7 @@ impl Grid {
 /// How the items of a list begin.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Marker {
+    None,
     Bullet,
     Box { is_ticked: bool },
     Number,
@@ -94,7 +95,8 @@ impl Marker {
     pub(super) fn text(self, number: u32, depth: usize) -> String {
         const ONES: [&str; 10] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
         let mark = match (self, number) {
-            (Self::Bullet, _) => String::new(),
+            (Self::Bullet, _) if depth == 0 => "• ".to_owned(),
+            (Self::Bullet | Self::None, _) => String::new(),
             (Self::Box { is_ticked }, _) => if is_ticked { "[x] " } else { "[ ] " }.to_owned(),
             (Self::Letter, 1..=26) => format!("{}. ", char::from(b'a' - 1 + number as u8)),
             (Self::Roman, 1..40) => format!("{}{}. ", "x".repeat(number as usize / 10), ONES[number as usize % 10]),

@@ -19,7 +19,7 @@ pub(super) fn text(cell: &str, reading: Reading) -> String {
     }
     let shown = if reading == Reading::Full { without_unshown(cell) } else { cell.to_owned() };
     let (mut pieces, mut layout) =
-        (shown.split('<'), Layout { keeps_pictures: cell.len() > crate::DOCUMENT_BYTES_MAX, ..Layout::default() });
+        (shown.split('<'), Layout { is_file: cell.len() > crate::DOCUMENT_BYTES_MAX, ..Layout::default() });
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let (tag, rest) = piece.split_once('>').unwrap_or_default();
@@ -78,8 +78,8 @@ struct Layout {
     grid: Grid,
     /// An item has its marker and no text yet, so a paragraph begins no new line.
     awaits_text: bool,
-    /// The note is too large for a record. It becomes a file, which has room for the data of its pictures.
-    keeps_pictures: bool,
+    /// The note is too large for a record. It becomes a file, which keeps its pictures and the bytes of its first reading.
+    is_file: bool,
 }
 
 struct List {
@@ -106,11 +106,12 @@ impl Layout {
             }
             "br" | "br/" => self.grid.end_line(plain),
             "li" if let [outer @ .., list] = &mut self.lists[..] => {
-                *plain += &format!("\n{}", list.next_item(tag, outer.len()));
+                let start = list.next_item(tag, outer.len());
+                plain.extend(["\n", start.trim_start_matches(|sign| self.is_file && "• ".contains(sign))]);
                 self.awaits_text = true;
                 return true;
             }
-            name if name == "v:imagedata" || (name == "img" && tag.contains("data:") && !self.keeps_pictures) => {
+            name if name == "v:imagedata" || (name == "img" && tag.contains("data:") && !self.is_file) => {
                 *plain += PICTURE;
                 return true;
             }
@@ -138,7 +139,7 @@ impl List {
         });
         self.numbers.resize(indent + 1, 1);
         let number = number_after(" value=", tag).unwrap_or(self.numbers[indent]);
-        let is_counted = !matches!(marker, Marker::Bullet | Marker::Box { .. });
+        let is_counted = !matches!(marker, Marker::None | Marker::Bullet | Marker::Box { .. });
         self.numbers[indent] = number.saturating_add(is_counted.into());
         marker.text(number, depth + indent)
     }
@@ -147,11 +148,12 @@ impl List {
 /// Returns the marker that the attributes of a list or of an item ask for. Each editor has its own.
 fn marker_of(tag: &str) -> Option<Marker> {
     let tag = tag.replace(['"', '\''], "").replace(": ", ":");
-    let rules: [(&[&str], Marker); 6] = [
+    let rules: [(&[&str], Marker); 7] = [
         (&["unchecked", "checked=false"], Marker::Box { is_ticked: false }),
         (&["checked"], Marker::Box { is_ticked: true }),
         (&["checklist"], Marker::Box { is_ticked: false }),
-        (&["data-list=bullet", "list-style-type:none"], Marker::Bullet),
+        (&["data-list=bullet"], Marker::Bullet),
+        (&["list-style-type:none"], Marker::None),
         (&[" type=a", "-alpha", "-latin"], Marker::Letter),
         (&[" type=i", "-roman"], Marker::Roman),
     ];

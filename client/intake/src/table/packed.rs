@@ -62,7 +62,7 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> Result<Plain, Fault>
     }
 }
 
-/// Whether an HTML tag strikes words out, hides them, raises a digit or chooses a font of symbols. Each would vanish with its tag.
+/// Whether an HTML tag strikes words out, hides them, raises a digit, counts backwards or chooses a font of symbols. Each would vanish with its tag.
 fn has_meaning_in_its_style(cell: &str) -> bool {
     let shown = markup::without_unshown(cell);
     let tags = Vec::from_iter(shown.split('<').skip(1).filter_map(|piece| piece.split_once('>')));
@@ -74,8 +74,11 @@ fn has_meaning_in_its_style(cell: &str) -> bool {
         || tags.iter().enumerate().any(|(at, (tag, content))| {
             let tag = tag.to_ascii_lowercase().replace(' ', "");
             let is_raised = tag.contains("vertical-align:super") && content.starts_with(|it: char| it.is_ascii_digit());
-            let is_hidden = tag.contains("display:none") || tag.contains("visibility:hidden");
-            is_raised || is_hidden || (chooses_symbols(&tag) && !is_bullet(at))
+            // CKEditor's page break hides one blank.
+            let is_blank = *content == "&nbsp;" && tags.get(at + 1).is_some_and(|(next, _)| next.starts_with('/'));
+            let is_hidden = (tag.contains("display:none") || tag.contains("visibility:hidden")) && !is_blank;
+            let is_reversed = tag.starts_with("ol") && tag.contains("reversed");
+            is_raised || is_hidden || is_reversed || (chooses_symbols(&tag) && !is_bullet(at))
         })
 }
 

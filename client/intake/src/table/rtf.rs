@@ -14,9 +14,10 @@ const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", 
 const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
 /// The control words that the [first reading](crate::Record::first_reading) leaves out.
 #[rustfmt::skip]
-const SIGNS: [(&str, char); 14] = [
+const SIGNS: [(&str, char); 15] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
     ("qmspace", ' '), ("nestcell", '|'), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
+    ("tab", '\t'),
 ];
 
 /// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
@@ -65,8 +66,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
     let (mut fonts, mut table) = (Fonts::default(), Table::default());
-    // Two tabs in a row skip a column.
-    let has_columns = rest.contains("\\tab\\tab") || rest.contains("\\tab \\tab");
+    let has_typed_tabs = rest.contains('\t');
     // A writer repeats each number of a list as text, for readers that do not count.
     let has_list_texts = rest.contains("\\pntext") || rest.contains("\\listtext");
     while let Some(next) = rest.chars().next() {
@@ -124,7 +124,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
                 }
                 if reading == Reading::Full
                     && is_shown
-                    && (add_sign(&mut plain, word, has_columns) || table.follow(&mut plain, word, number))
+                    && (add_sign(&mut plain, word) || table.follow(&mut plain, word, number))
                 {
                     (differs, skips) = (true, false);
                     continue;
@@ -142,16 +142,20 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
             plain.push(letter);
         }
     }
-    let keeps_tabs = has_columns && reading == Reading::Full;
+    // A tab skips a column if it follows another one or begins a line. Any other is only a gap.
+    let keeps_tabs = plain.starts_with('\t') || plain.contains("\t\t") || plain.contains("\n\t");
+    if !keeps_tabs && !has_typed_tabs {
+        plain = plain.replace('\t', " ");
+    }
+    let keeps_tabs = keeps_tabs && reading == Reading::Full;
     let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
     // An export may have cut a long note off.
     if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
 }
 
 /// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
-fn add_sign(plain: &mut String, word: &str, has_columns: bool) -> bool {
+fn add_sign(plain: &mut String, word: &str) -> bool {
     match word {
-        "tab" if has_columns => plain.push('\t'),
         // Word writes a picture twice, the second time for older readers.
         "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
         _ => match SIGNS.iter().find(|(known, _)| *known == word) {
@@ -171,7 +175,8 @@ fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
     let address =
         instruction.split_once("HYPERLINK")?.1.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
     let shown = address.trim_start_matches("mailto:").rsplit("://").next()?.trim_end_matches('/');
-    Some(address).filter(|_| !address.starts_with('\\') && !result.contains(shown))
+    // This switch leads to a place within the note.
+    Some(address).filter(|_| address != r"\\l" && !result.contains(shown))
 }
 
 /// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.

@@ -113,7 +113,7 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
         ),
         (
             "<ol><li data-list='bullet'>A</li><li>B</li><li class='ql-indent-1'>C</li><li>D</li><li data-list='unchecked'>E</li></ol>",
-            "A\n1. B\n- a. C\n2. D\n[ ] E",
+            "• A\n1. B\n- a. C\n2. D\n[ ] E",
             "A\nB\nC\nD\nE",
         ),
         ("<ol type='I'><li value=14>A</li></ol><ul data-checked='true'><li>B</li></ul>", "xiv. A\n[x] B", "A\nB"),
@@ -134,6 +134,13 @@ fn entities_and_signs_are_decoded_and_the_first_reading_is_kept() {
             "<https://lab.example/1> laudo",
             "laudo",
         ),
+        (
+            "<p>Suspender:</p><ul><li>AAS</li></ul><p>Dipirona</p>",
+            "Suspender:\n• AAS\nDipirona",
+            "Suspender:\nAAS\nDipirona",
+        ),
+        (r"{\rtf1 D\tab E\par \tab 6 U}", "D\tE\n\t6 U", "D E\n 6 U"),
+        (r"{\rtf1 PA\tab 12x8}", "PA 12x8", "PA 12x8"),
         ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
         (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
     ] {
@@ -161,6 +168,8 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1 Melhorou \u-10179?\u-8694?}",
         "<p>10<span style='vertical-align: super'>3</span> UFC</p>",
         "<p>Dose 10<span style='display:none'>0</span> mg</p>",
+        "<ol reversed><li>Dois</li><li>Um</li></ol>",
+        r"{\rtf1{\pict 89}}",
         r"{\rtf1\mac Press\'8bo}",
         r"{\rtf1\ansi\ansicpg850 Press\'c6o}",
         r"{\rtf1\ansi\uc0 Dose \u8805 50 mg}",
@@ -184,6 +193,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         r"{\rtf1\ansi\ansicpg1250 Press\u227\'61o}",
         r"{\rtf1{\fonttbl{\f0 Arial}{\f1\fcharset2 Symbol}}{\f1\'b7\tab}Gelo}",
         "<p>Usa <s>dipirona</s></p>",
+        "\"<p>Um</p><div><span style='display: none'>&nbsp;</span></div><p>Dois</p>\"",
         "<p><span style='font-family:Symbol'><span>·<span> </span></span></span>Gelo</p>",
     ] {
         assert_eq!(note(cell), note("Texto simples"), "{cell}");
