@@ -78,6 +78,23 @@ fn a_server_joins_by_files_and_an_answer_admits_no_other() {
     refused(&site, "centro", &take("jardins"), 1, "the answer is for another node");
     site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 0, "");
     site.until("centro", "plantao lock status -o json", 0, "jardins");
+    a_join_that_was_killed_at_its_end_is_finished(&site);
+    the_answer_of_a_removed_node_is_no_success(&mut site);
+}
+
+fn a_join_that_was_killed_at_its_end_is_finished(site: &Site) {
+    fs::write(site.path("jardins/plantaod.unfinished"), "").unwrap();
+    assert_eq!(document(site, "jardins", &take("jardins"))["changed"], true);
+}
+
+fn the_answer_of_a_removed_node_is_no_success(site: &mut Site) {
+    site.run("centro", &add("lapa", "lapa", ""));
+    site.run("centro", "plantao member remove lapa --reason perdido --confirm lapa --allow-fewer-voters");
+    refused(site, "centro", &add("lapa", "lapa", ""), 2, "node 3, which has left");
+    let mut joining = site.spawn("lapa", &take("lapa"));
+    site.adopt("lapa", &mut joining);
+    let (code, said) = joining.end();
+    assert!(code == 1 && said.contains("nenhum líder chegou") && !said.contains("entrou no"), "{said}");
 }
 
 fn a_waiting_request_and_its_answer_stay(site: &mut Site, asking: &str) {
@@ -183,6 +200,9 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     assert_eq!([sign(&site), sign(&site)], [(true, 4), (false, 4)]);
     fs::remove_file(site.path("novo.answer")).unwrap();
     assert_eq!(sign(&site), (true, 4), "a lost answer is written again");
+    fs::remove_file(site.path("novo.answer")).unwrap();
+    let by_spare_drive = document(&site, "centro", &(replace("novo") + " --dir /media/reserva"));
+    assert_eq!(by_spare_drive["new_member"]["node_id"], 4);
     install(&mut site, "novo", &take("novo"));
     assert_eq!(document(&site, "centro", "plantao member add jardins")["new_member"]["voter"], true);
     assert_eq!(sign(&site), (false, 4));
@@ -196,7 +216,7 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     let is_revoked = |node| certificates.lines().any(|line| line.contains(node) && line.contains("revoked"));
     assert_eq!(["node/3", "node/4"].map(is_revoked), [true, false], "{certificates}");
     a_repeat_revokes_what_the_first_run_could_not(&mut site);
-    files_from_before_a_restore_are_not_those_of_the_node_with_their_id(&site);
+    an_answer_from_after_a_restore_is_not_that_of_the_node_with_its_id(&site);
 }
 
 /// The old server still works during the first run, so it keeps its certificates.
@@ -214,10 +234,8 @@ fn a_repeat_revokes_what_the_first_run_could_not(site: &mut Site) {
     assert_eq!(document(site, "centro", &replace)["changed"], false);
 }
 
-/// The note and the answer are changed to what they would be on the two sides of a restore.
-fn files_from_before_a_restore_are_not_those_of_the_node_with_their_id(site: &Site) {
-    site.run("centro", "cd /media/autoridade/requests && mv 5_* 5_77_1.csr");
-    refused(site, "centro", &add("outra", "jardins", ""), 2, "node 5, which has left");
+/// The answer is changed to what it would be after a restore that gives out this id again.
+fn an_answer_from_after_a_restore_is_not_that_of_the_node_with_its_id(site: &Site) {
     let mut answer = ApplyResponse::from_text(&fs::read(site.path("outra.answer")).unwrap()).unwrap();
     answer.joined.as_mut().unwrap().incarnation += 1;
     fs::write(site.path("outra.answer"), answer.to_text()).unwrap();

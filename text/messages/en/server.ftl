@@ -165,6 +165,7 @@ server-request-waits = this server waits for the answer to its request, so nothi
 server-answer-for-another-server = the answer is for another server, or for an earlier request of this one: use the answer to this server's latest request
 server-answer-for-another-node = the answer is for another node, and this server runs { $name } (node { $node }) already: take it to the server that made the request
 server-answer-of-another-cluster = the CA that --ca named has not signed this answer: run plantao member add in that cluster
+server-cluster-does-not-call = the node runs, but no leader has reached it: if plantao member list has { $name } with the ID { $node }, check the link and the firewall; otherwise that node was removed, so erase this server and make a new request
 server-answer-expired = the answer expired at { TIME($until) }, and this server's clock says { TIME($now) }: repeat plantao member add or replace with the same two files, or correct the clock
 server-answer-damaged = the answer does not agree with its own certificates: copy it again from where plantao member add wrote it
 server-node-lost-its-data = the node { $name } has lost its data in { $data }, and must not start without them. If that disk is only not mounted, mount it. Otherwise replace the node: plantao member replace { $name } --invite --reason TEXT

@@ -165,6 +165,7 @@ server-request-waits = este servidor aguarda a resposta ao seu pedido, por isso 
 server-answer-for-another-server = a resposta é para outro servidor, ou para um pedido anterior deste: use a resposta ao último pedido deste servidor
 server-answer-for-another-node = a resposta é para outro nó, e este servidor já roda { $name } (nó { $node }): leve-a ao servidor que fez o pedido
 server-answer-of-another-cluster = a AC informada em --ca não assinou esta resposta: execute plantao member add naquele cluster
+server-cluster-does-not-call = o nó está rodando, mas nenhum líder chegou até ele: se plantao member list mostra { $name } com o ID { $node }, confira a conexão e o firewall; senão esse nó foi removido, então apague este servidor e faça um pedido novo
 server-answer-expired = a resposta venceu em { TIME($until) }, e o relógio deste servidor marca { TIME($now) }: repita plantao member add ou replace com os mesmos dois arquivos, ou acerte o relógio
 server-answer-damaged = a resposta não confere com os próprios certificados: copie-a de novo de onde plantao member add a gravou
 server-node-lost-its-data = o nó { $name } perdeu os dados de { $data }, e não pode iniciar sem eles. Se esse disco só não está montado, monte-o. Senão, substitua o nó: plantao member replace { $name } --invite --reason TEXTO

@@ -17,7 +17,7 @@ use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
-use plantao_client::pki::{Authority, Request, Terms};
+use plantao_client::pki::{Authority, Request, Terms, serial_ending};
 use plantao_message::{code, text};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
 use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
@@ -84,7 +84,7 @@ impl Admission<'_> {
         let (leader, members) = leader(&self.session.admin()?.0).await?;
         let host = host.unwrap_or(&leader);
         let interrupted = match request.node_id {
-            0 => self.interrupted(&members).await?,
+            0 => self.interrupted(&members, &request.applicant.clone().unwrap_or_default()).await?,
             id => members.nodes.iter().find(|node| node.node_id == id),
         };
         if request.key.is_empty() || interrupted.is_some() {
@@ -108,9 +108,13 @@ impl Admission<'_> {
     }
 
     /// Returns the node that an earlier attempt has created for this server. Fails if another server has the name of a new node.
-    async fn interrupted<'a>(&self, members: &'a GetMembersResponse) -> Result<Option<&'a NodeStanding>, Failure> {
+    async fn interrupted<'a>(
+        &self,
+        members: &'a GetMembersResponse,
+        applicant: &Applicant,
+    ) -> Result<Option<&'a NodeStanding>, Failure> {
         let Some(node) = growth::member_named(members, self.name.as_str()) else { return Ok(None) };
-        let is_free = self.is_uncertified(node, members).await?;
+        let is_free = self.is_uncertified(node, members, applicant).await?;
         match &self.place {
             Place::Of { old, .. } => Ok((is_free && node.replaces_node_id == old.node_id).then_some(node)),
             Place::New { .. } if is_free => Ok(Some(node)),
@@ -121,12 +125,24 @@ impl Admission<'_> {
         }
     }
 
-    /// Whether `node` has never had a certificate. No server can then have run under its id, so the id is still free.
-    async fn is_uncertified(&self, node: &NodeStanding, members: &GetMembersResponse) -> Result<bool, Failure> {
+    /// Whether `node` has never had a certificate that works. No server can then have run under its id, so the id is still free.
+    async fn is_uncertified(
+        &self,
+        node: &NodeStanding,
+        members: &GetMembersResponse,
+        applicant: &Applicant,
+    ) -> Result<bool, Failure> {
         let identity = Identity::Node { cluster: self.authority.cluster().clone(), id: node.node_id }.to_string();
+        // An interrupted run may have signed the applicant's key, and not have started the lease.
+        let ending = serial_ending(&applicant.request_pem);
+        let is_for_another_key = |serial: &str| ending.as_ref().is_none_or(|ending| !serial.ends_with(ending));
         if node.voter
             || answers(members, node)
-            || self.authority.list()?.iter().any(|record| record.identity == identity)
+            || self
+                .authority
+                .list()?
+                .iter()
+                .any(|record| record.identity == identity && is_for_another_key(&record.serial))
         {
             return Ok(false);
         }

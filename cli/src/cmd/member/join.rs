@@ -267,7 +267,7 @@ async fn by_files(
     let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let (authority, lifetime) = (&args.authority.open(session)?, Duration::from_hours(args.hours));
-    let answered_node = files.answered_node(authority, session).await?;
+    let answered_node = files.answered_node(session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
     let country = args.country.or(files.applicant.country.parse().ok());
     let country = country.choose(&old.name, question(session), session).await?;

@@ -1,7 +1,7 @@
 //! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
 //!
-//! The CA drive notes the key that each node id went to. So a repeated command tells the same server from one that was wiped and
-//! asks again under the same name, and no request gets a second node id.
+//! The serial numbers that the cluster knows tell which key each node id went to. So a repeated command tells the same server from
+//! one that was wiped and asks again under the same name, and no request gets a second node id.
 
 use super::admission::{Admission, Place};
 use super::{answers, growth, leader};
@@ -14,7 +14,8 @@ use crate::session::Session;
 use clap::Args;
 use plantao_client::identity::Identity;
 use plantao_client::pki::{
-    Authority, GivenId, IssuedRecord, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in,
+    Authority, IssuedRecord, JoinFile, Request, Terms, applicant_of, certifies, confirmation_code, roots_in,
+    serial_ending,
 };
 use plantao_client::transport::unix_seconds;
 use plantao_message::text;
@@ -74,21 +75,22 @@ impl FileArgs {
 }
 
 impl Files {
-    /// Returns the node id that an earlier run has given to this request. A spare CA drive may lack it, so the answer counts too.
-    pub(super) async fn answered_node(&self, authority: &Authority, session: &Session) -> Result<Option<u64>, Failure> {
-        let noted = authority.noted_id(&self.applicant.request_pem)?;
-        let Some(given) = noted.or_else(|| GivenId::of(self.own_answer()?)) else { return Ok(None) };
-        let (leader, members) = leader(&session.admin()?.0).await?;
-        let incarnation = leader.get_status().await?.incarnation;
-        if members.nodes.iter().any(|node| node.node_id == given.node && given.is_reused(incarnation, node.joined_ms)) {
-            return Err(spent(given.node));
-        }
-        Ok(Some(given.node))
+    /// Returns the node id that an earlier run has given to this request.
+    pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>, Failure> {
+        let Some(ending) = serial_ending(&self.applicant.request_pem) else { return Ok(None) };
+        let known = session.admin()?.0.certificates().await?.into_iter().filter_map(|known| known.certificate);
+        Ok(known.filter(|known| known.serial.ends_with(&ending)).find_map(|known| match known.identity.parse() {
+            Ok(Identity::Node { id, .. }) => Some(id),
+            _ => None,
+        }))
     }
 
-    /// Returns the answer that is there already, if it is for this request.
-    fn own_answer(&self) -> Option<&ApplyResponse> {
-        self.earlier.as_ref().filter(|answer| certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem))
+    /// Returns the answer that is there already, if it gives `node` to this request.
+    fn own_answer(&self, node: u64) -> Option<&ApplyResponse> {
+        self.earlier.as_ref().filter(|answer| {
+            answer.joined.as_ref().is_some_and(|joined| joined.node_id == node)
+                && certifies(answer.certificate_pem.as_bytes(), &self.applicant.request_pem)
+        })
     }
 }
 
@@ -110,7 +112,7 @@ pub(super) async fn run(
     );
     session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
 
-    let answered_node = files.answered_node(authority, session).await?;
+    let answered_node = files.answered_node(session).await?;
     let member = growth::member_named(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
     if let (Some(node), None) = (answered_node, member) {
         return Err(spent(node));
@@ -123,7 +125,8 @@ pub(super) async fn run(
                 growth::caught_up_again(member, session).await?;
             }
             let why = text!("install-needs-no-answer", name).to_string();
-            (member.node_id, false, files.own_answer().ok_or(Failure::BadValue { field: "--answer", why })?.clone())
+            let answer = files.own_answer(member.node_id).ok_or(Failure::BadValue { field: "--answer", why })?;
+            (member.node_id, false, answer.clone())
         }
     };
 
@@ -159,13 +162,14 @@ async fn answer(
         return Err(Failure::BadValue { field: "--answer", why });
     }
     if let Some(node) = answered_node {
-        refuse_revoked(authority, node)?;
+        refuse_revoked(admission, node).await?;
     }
     let is_current = |record: &IssuedRecord| {
         (record.not_before..record.not_after).contains(&unix_seconds(now))
             && Request::like(record).is_ok_and(|found| found.terms.lifetime == Some(lifetime))
     };
-    if let Some((id, answer)) = answered_node.zip(files.own_answer()).filter(|_| expiring.iter().any(is_current)) {
+    let own_answer = answered_node.and_then(|node| files.own_answer(node));
+    if let Some((id, answer)) = answered_node.zip(own_answer).filter(|_| expiring.iter().any(is_current)) {
         return Ok((id, admission.record(applicant, id, answer).await?, answer.clone()));
     }
 
@@ -176,8 +180,7 @@ async fn answer(
         ..Default::default()
     };
     let (id, mut answer) = admission.assign_id(request, None).await?;
-    GivenId::of(&answer).map(|given| authority.note_id(&applicant.request_pem, given)).transpose()?;
-    match files.own_answer() {
+    match own_answer {
         Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
             (answer.certificate_pem, answer.page_certificate_pem) =
                 (certificate_pem.clone(), page_certificate_pem.clone());
@@ -185,8 +188,9 @@ async fn answer(
         None => admission.sign(applicant, id, &mut answer)?,
     }
     answer.new_node_certificate_pem = authority.answer(&applicant.request_pem, &new_node, now)?.certificate_pem;
-    answer.save(&files.out).map_err(|source| Failure::WriteFile { path: files.out.clone(), source })?;
+    // The cluster knows every answer that exists.
     admission.record(applicant, id, &answer).await?;
+    answer.save(&files.out).map_err(|source| Failure::WriteFile { path: files.out.clone(), source })?;
     Ok((id, true, answer))
 }
 
@@ -195,9 +199,12 @@ fn issued(authority: &Authority, pem: &str) -> Option<IssuedRecord> {
     authority.record_of(pem.as_bytes()).ok().flatten()
 }
 
-fn refuse_revoked(authority: &Authority, node: u64) -> Result<(), Failure> {
+async fn refuse_revoked(Admission { session, authority, .. }: &Admission<'_>, node: u64) -> Result<(), Failure> {
     let identity = Identity::Node { cluster: authority.cluster().clone(), id: node }.to_string();
-    if authority.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some()) {
+    let revoked = session.admin()?.0.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
+    if revoked.filter_map(|known| known.certificate).any(|known| known.identity == identity)
+        || authority.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some())
+    {
         return Err(spent(node));
     }
     Ok(())

@@ -5,7 +5,6 @@
 //!   authority.json                 cluster, current root, every certificate issued       0600
 //!   ca.crt                         roots to trust: the current one first, then old ones
 //!   root-<fingerprint>.key         one per root; encrypted if the authority is protected 0600
-//!   requests/                      the request of each server that has joined by files
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
@@ -20,7 +19,6 @@
 mod browser;
 mod error;
 mod follow;
-mod given_ids;
 mod index;
 mod invitation;
 mod join_file;
@@ -36,12 +34,11 @@ mod vault;
 pub use browser::BrowserCertificates;
 pub use error::Error;
 pub use follow::{FollowError, RootFollower};
-pub use given_ids::GivenId;
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code, locked_tls};
 pub use join_file::{JoinFile, applicant_of};
 pub use operator::{AccessError, OperatorAccess};
-pub use request::{Answered, KeyRequest, certifies, names_in};
+pub use request::{Answered, KeyRequest, certifies, names_in, serial_ending};
 pub use revocation::{
     LIST_LIFETIME, LIST_LIFETIME_MAX, ParseReasonError, RevocationReason, RevokedRecord, SignedLists,
 };

@@ -23,6 +23,8 @@ use std::time::SystemTime;
 use x509_parser::extensions::GeneralName;
 use zeroize::Zeroizing;
 
+/// These bytes of a serial number have 70 random bits, and the others come from the key.
+const RANDOM_SERIAL_BYTES: usize = 9;
 /// A real certificate request is smaller than 1 KiB.
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 
@@ -92,6 +94,18 @@ pub fn certifies(certificate_pem: &[u8], request_pem: &str) -> bool {
     leaf.zip(asked).is_some_and(|(leaf, asked)| leaf.key == Fingerprint::of(asked.public_key.der_bytes()))
 }
 
+/// Returns how the serial number of each certificate for the key of a certificate request ends. The cluster knows only serial
+/// numbers, and can so tell which node id a request has got, whichever copy of the CA drive signed it.
+#[must_use]
+pub fn serial_ending(request_pem: &str) -> Option<String> {
+    Some(HEXLOWER.encode(&key_mark(&CertificateSigningRequestParams::from_pem(request_pem).ok()?)))
+}
+
+fn key_mark(asked: &CertificateSigningRequestParams) -> [u8; 16 - RANDOM_SERIAL_BYTES] {
+    let digest = Fingerprint::of(asked.public_key.der_bytes());
+    std::array::from_fn(|at| digest.as_bytes()[at])
+}
+
 /// Returns the host names and addresses in a certificate. Bytes that are no certificate have none.
 #[must_use]
 pub fn names_in(certificate_pem: &[u8]) -> Vec<SubjectName> {
@@ -147,7 +161,8 @@ impl Authority {
     pub fn answer(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<Answered, Error> {
         let mut asked = parse(request_pem, wanted)?;
         let leaf = self.plan(wanted, now)?;
-        let number = serial()?;
+        let mut number = serial()?;
+        number[RANDOM_SERIAL_BYTES..].copy_from_slice(&key_mark(&asked));
         asked.params = params_of(&leaf, &wanted.terms.marks, &number)?;
         let certificate = asked.signed_by(self.issuer()?).map_err(Error::Sign)?;
         let record = self.record(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of(certificate.der()));

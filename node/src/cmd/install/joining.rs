@@ -20,12 +20,15 @@ use plantao_node_raft::peer::StandIn;
 use plantao_node_services::join::convert;
 use plantao_node_store::crypto::RecoveryPhrase;
 use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::watermark::Watermark;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// A listener closes within moments. The limit only keeps a fault from stopping the command for good.
 const CLOSE_TIME_MAX: Duration = Duration::from_secs(30);
+/// Outlasts an election, and the leader's longest pause between two calls.
+const CONTACT_TIME_MAX: Duration = Duration::from_secs(30);
 /// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
 const CLOCKS_APART_SECONDS_MAX: u64 = 300;
 
@@ -97,7 +100,19 @@ pub(super) async fn resume(
 
 async fn start_services(machine: &Machine<'_>, config: &Config) -> anyhow::Result<()> {
     machine.start(config).await.context(NOT_FINISHED)?;
+    wait_for_contact(config).await.context(NOT_FINISHED)?;
     machine.finish(Purpose::of(config)).await.context(NOT_FINISHED)
+}
+
+/// Waits until the node has a leader's vote on its disk. An answer stays whole when an operator removes its node.
+async fn wait_for_contact(config: &Config) -> anyhow::Result<()> {
+    let (began, file) = (Instant::now(), DataDir::new(&config.node.data_dir).watermark());
+    while !Watermark::open(&file).is_ok_and(|watermark| watermark.mark().vote.is_some()) {
+        let (name, node) = (&config.node.name, installed::identity(config)?.node.0);
+        ensure!(began.elapsed() < CONTACT_TIME_MAX, text!("server-cluster-does-not-call", name, node));
+        sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
 }
 
 /// Stops the temporary relay and waits for its port, because the listener closes a moment later.

@@ -69,11 +69,13 @@ impl Page<'_> {
         let setting = |name: &str| settings.get(name).map_or("", String::as_str);
         let listener = |name: &str| setting(name).parse::<SocketAddr>().with_context(|| format!("web.env: {name}"));
         let (http, https) = (listener("PLANTAO_WEB_HTTP")?, listener("PLANTAO_WEB_HTTPS")?);
+        let (service, _, log) = self.places()?;
         let mut started = if service::is_under_systemd(self.config_file) {
             Started::unit("plantao-web")?
+        } else if service::writes_to(&log) {
+            return Ok(());
         } else {
             service::check_free(&[http, https])?;
-            let (service, _, log) = self.places()?;
             let process = service.spawn(Command::new(program).envs(&settings), &log)?;
             self.console.say(text!("install-page-process", process = process.id(), log = log.display()));
             Started::Process { process, log }

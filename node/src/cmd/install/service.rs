@@ -121,8 +121,10 @@ impl Service {
         open.insert(path, self.owner(), key)
     }
 
+    /// Starts a program. It inherits a lock on its log, by which [`writes_to`] knows that it runs.
     pub(super) fn spawn(&self, command: &mut Command, log: &Path) -> anyhow::Result<Child> {
         let log = File::options().create(true).append(true).open(log)?;
+        let _ = log.try_lock();
         command.current_dir("/").process_group(0);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         if let Self::Package { user, group } = *self {
@@ -209,6 +211,11 @@ fn holder_of(file: &Path) -> Option<Pid> {
 /// Whether a node holds the data directory. Its lock file must not be made here, because root would own it.
 fn runs(config: &Config) -> bool {
     config.node.data_dir.join("lock").exists() && DataDir::new(&config.node.data_dir).lock().is_err()
+}
+
+/// Whether a program that [`Service::spawn`] has started with this log still runs.
+pub(super) fn writes_to(log: &Path) -> bool {
+    File::open(log).is_ok_and(|log| matches!(log.try_lock(), Err(fs::TryLockError::WouldBlock)))
 }
 
 /// Fails if a port is taken, because another program's listener would look like a successful start.
