@@ -169,14 +169,13 @@ fn add_sign(plain: &mut String, word: &str) -> bool {
 /// Returns the address of a link whose instruction begins here, unless the link's text shows it.
 fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
     const FIELD_BYTES_MAX: usize = 2_000;
-    let field =
-        Some(rest).filter(|_| word == "fldinst").map(|rest| &rest[..rest.floor_char_boundary(FIELD_BYTES_MAX)])?;
+    let field = (word == "fldinst").then(|| &rest[..rest.floor_char_boundary(FIELD_BYTES_MAX)])?;
     let (instruction, result) = field.split_once("\\fldrslt")?;
     let address =
         instruction.split_once("HYPERLINK")?.1.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
     let shown = address.trim_start_matches("mailto:").rsplit("://").next()?.trim_end_matches('/');
     // This switch leads to a place within the note.
-    Some(address).filter(|_| address != r"\\l" && !result.contains(shown))
+    (address != r"\\l" && !result.contains(shown)).then_some(address)
 }
 
 /// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.
