@@ -36,11 +36,15 @@ pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
 pub async fn keep(data: DataDir, consensus: Consensus) {
     let mut saved = Vec::new();
     loop {
-        let others = consensus.status().members.into_iter().filter(|one| one.id != consensus.node());
-        let seeds = Vec::from_iter(others.map(|one| Seed { node_id: one.id, peer_address: one.member.peer_address }));
-        // A new node has no members yet. A write error can be ignored here, because other tasks report a failing disk.
-        if !seeds.is_empty() && seeds != saved {
+        let (own, others): (Vec<_>, Vec<_>) =
+            consensus.status().members.into_iter().partition(|one| one.id == consensus.node());
+        let seeds = Vec::from_iter(
+            others.into_iter().map(|one| Seed { node_id: one.id, peer_address: one.member.peer_address }),
+        );
+        // A new node first replays memberships that lack it, and perhaps also its relay.
+        if !own.is_empty() && seeds != saved {
             let (data, new) = (data.clone(), seeds.clone());
+            // Other tasks report a failing disk.
             if let Ok(Ok(())) = blocking(move || write(&data, &new)).await {
                 saved = seeds;
             }
