@@ -61,7 +61,8 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         return Err(Failure::Connect { why: why.unwrap_or_default() });
     }
     let risks = Vec::from_iter(gathered.nodes.iter().flat_map(|node| &node.status).flat_map(|own| &own.accepted_risks));
-    let is_accepted = |it: &Finding| it.verdict == CheckVerdict::Attention && risks.contains(&&it.todo_id);
+    let is_accepted =
+        |it: &Finding| (it.verdict == CheckVerdict::Attention || it.is_limit) && risks.contains(&&it.todo_id);
     let (accepted, findings): (Vec<_>, Vec<_>) =
         findings(&gathered).into_iter().partition(|it| !args.all && is_accepted(it));
     let mut report = report(&gathered, &findings, args.all, session.out.lang);

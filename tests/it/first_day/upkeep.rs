@@ -69,7 +69,7 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     site.until(OFFICE, "plantao todo accept backup --reason tanto-faz", 2, "não é um risco");
     site.run(OFFICE, "plantao todo accept d12-hub --reason 'decisão de Ana Prado'");
     assert_eq!(urgency("d12-hub"), "accepted");
-    site.run(OFFICE, "! (plantao status; plantao doctor) | grep 'só se alcançam'");
+    site.run(OFFICE, "! (plantao status; plantao doctor) | grep -v 'sem garantia' | grep 'só se alcançam'");
     assert_eq!([urgency("door-closed"), urgency("units")], ["risk", ""]);
     site.run(
         OFFICE,
