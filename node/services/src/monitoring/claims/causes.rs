@@ -2,6 +2,11 @@
 
 use crate::monitoring::finding::{Finding, kinds};
 use plantao_node_raft::consensus::DiskFault;
+use plantao_text::notices::Trouble;
+
+fn letter_of_silence(it: &Finding) -> Trouble {
+    Trouble::silent(&it.subject, it.value("is_unit") == "true", it.value("spare") != "0")
+}
 
 kinds! {
     NO_NEWS(): Unknown => {};
@@ -9,9 +14,7 @@ kinds! {
     // It saves.
     MEMBER_SILENT(name, is_unit, spare): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
-        topic: "silent-{node}",
-        letter: Some(|it| Trouble::silent(&it.subject, it.value("is_unit") == "true", it.value("spare") != "0")),
-        task: tasks::SILENT,
+        topic: "silent-{node}", letter: Some(letter_of_silence), task: tasks::SILENT,
     };
     MEMBER_UNHEARD(name): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Separately,
@@ -21,9 +24,10 @@ kinds! {
         claim: Some(Saves), scope: Anyone, id: "cannot-run-{node}", mail: Sent, topic: "failed-{node}",
         can_work: can_work::ELSEWHERE, task: tasks::CANNOT_RUN,
     };
-    HUB_STOOD_IN(name): Fault(Today) => {
+    HUB_STOOD_IN(name, is_unit, spare): Fault(Today) => {
         code: code::RELAY_LOST, claim: Some(Saves), scope: Anyone,
-        checksum_of: "anothercomputeronlyrelaysinplaceof{name}", mail: NotSent, task: tasks::NO_LINK,
+        checksum_of: "anothercomputeronlyrelaysinplaceof{name}", mail: Sent, topic: "silent-{node}",
+        letter: Some(letter_of_silence), task: tasks::NO_LINK,
     };
     MEMBER_VERIFIES(name, percent): Fault(Soon) => {
         code: code::MEMBER_VERIFIES, claim: Some(Saves), scope: Anyone,

@@ -88,7 +88,7 @@ impl Computer {
         let name = &self.name;
         match &self.failure {
             Some(why) => Fails(causes::CANNOT_RUN.with([name, why])),
-            None if self.has_stand_in => Fails(causes::HUB_STOOD_IN.with([name])),
+            None if self.has_stand_in => Fails(causes::HUB_STOOD_IN.with([name, &self.is_unit, &network.spare])),
             None if network.has_majority => Fails(causes::MEMBER_SILENT.with([name, &self.is_unit, &network.spare])),
             None => Unknown(causes::MEMBER_UNHEARD.with([name])),
         }
