@@ -166,7 +166,8 @@ struct Scan {
     values: usize,
     /// The quoted value has a separator or a line end in it.
     spans: bool,
-    /// A spanning value was closed in the middle of a text, so its closing quote was meant to open another value.
+    /// A spanning value was closed in the middle of a text, so its closing quote was meant to open another value. Or that
+    /// quote was a sign of inches, which would be lost.
     is_broken: bool,
     /// The value before the current one has no quotes, and a blank stands after its separator.
     follows_plain: bool,
@@ -213,7 +214,8 @@ impl Scan {
                 (State::BeforeValue | State::Closing, b'"') => State::Quoted,
                 (State::Closing | State::Closed, b' ') => State::Closed,
                 (State::Closing | State::Closed, _) => {
-                    self.is_broken |= self.spans;
+                    let was_inch = matches!(self.record.trim_ascii_end(), [.., b'0'..=b'9', b'"']);
+                    self.is_broken |= self.spans || (was_inch && byte.is_ascii_alphabetic());
                     State::Plain
                 }
                 (State::BeforeValue, _) if self.follows_plain && self.follows_blank => {

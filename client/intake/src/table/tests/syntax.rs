@@ -18,6 +18,7 @@ fn an_open_quote_is_reported_and_swallows_no_row() {
         ("Ana;\"x\nBia;y\nCid;z\n", ["2 OpenQuote", "3 Bia", "4 Cid"]),
         ("Ana;\"x\nBia;y\nCid;\"z\"\n", ["2 OpenQuote", "3 Bia", "4 Cid"]),
         ("Ana;\"x\nBia;y\nCid;z\"\n", ["2 OpenQuote", "3 OpenQuote", "4 OpenQuote"]),
+        ("Ana;\"Agulha 1/2\" fina\"\nBia;y\nCid;z\n", ["2 OpenQuote", "3 Bia", "4 Cid"]),
         ("\"Ana;x\nBia;y\nCid\";z\n", ["2 OpenQuote", "3 OpenQuote", "4 OpenQuote"]),
         ("Ana;\"x\nresto do texto\nCid;z\n", ["2 OpenQuote", "3 OpenQuote", "4 Cid"]),
         ("\"Ana;\"x\"\nBia;5\" de fita\nCid;z\n", ["2 OpenQuote", "3 Bia", "4 Cid"]),
