@@ -47,9 +47,9 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 cannot be measured here or the harness 
 enum Command {
     /// Faults drawn from a seed under a workload whose every answer is checked
     Run(run::Run),
-    /// Mistakes on purpose, one at a time: which check catches each, and at which seed?
+    /// Planted bugs, one at a time: which check catches each, and at which seed?
     Mutants(mutants::Mutants),
-    /// Machines that answer and cannot work: do `status`, the pages and the e-mails tell the truth?
+    /// Degraded servers, which answer but cannot work: do `status`, the web apps and the e-mails tell the truth?
     HalfDead(half_dead::HalfDead),
     /// Kill -9 the leader under load, again and again: how long do writes fail?
     Failover(failover::Failover),
@@ -71,11 +71,11 @@ enum Command {
     Nine(nine::Nine),
     /// Operations a second and processor time, in turn with etcd on the same machine
     Compare(compare::Compare),
-    /// A network with a million records in turn with a small one: is it as fast, in how much memory?
+    /// A cluster with a million records in turn with a small one: is it as fast, in how much memory?
     Growth(growth::Growth),
     /// The instructions of a log entry and of a call, and the memory of a node; needs valgrind
     Cost(cost::Cost),
-    /// Ten years of a large network: import, disk space, search, restart, restore, etcd, and fifty units
+    /// Ten years of a large cluster: import, disk space, search, restart, restore, etcd, and fifty units
     Scale(scale::Scale),
     /// The off-site node behind a thin line, with images waiting for it: do bookings notice, and when do records get there?
     ThinLine(thin_line::ThinLine),
@@ -83,7 +83,7 @@ enum Command {
     ManyChunks(many_chunks::ManyChunks),
     /// Flip single bits of a node's files: it refuses or heals, and is never silently another
     Flips(flips::Flips),
-    /// Stand before a port and pass everything late; started by `run`
+    /// Forward a port with a delay; started by `run`
     #[command(hide = true)]
     Relay(relay::Serve),
     /// One large image in and out: how much memory do nodes take?

@@ -136,7 +136,7 @@ impl SurvivingWrites {
     }
 }
 
-/// What kinds of fault there are.
+/// The kinds of fault, as `--faults` names them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Kind {
@@ -529,7 +529,7 @@ pub(crate) struct PlannedFault {
     pub(crate) fault: Fault,
 }
 
-/// How faults come.
+/// The frequency and overlap of faults.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Profile {

@@ -28,7 +28,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// The number of acknowledged writes to wait for before and after each phase.
 const FLOWING: usize = 200;
 
-/// For how long.
+/// The options of the command.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Links {
     /// Seconds of each phase.

@@ -17,10 +17,10 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use traps::{BugDetection, FaultScenario};
 
-/// Which bugs, and how many seeds each gets.
+/// The options of `chaos mutants`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Mutants {
-    /// Only these. Default: all.
+    /// Only these bugs. Default: all.
     #[arg(long = "bug", value_name = "NAME,…", value_delimiter = ',', value_parser = named)]
     bugs: Vec<Bug>,
     /// The first seed, after the one that caught the bug last.

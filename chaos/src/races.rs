@@ -42,7 +42,7 @@ const WHOLE: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(4)
 /// Races between two progress lines.
 const SAY_EVERY: u64 = 500;
 
-/// How many, and of whom.
+/// The options of `chaos races`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Races {
     /// How many races.
@@ -54,7 +54,7 @@ pub(crate) struct Races {
     /// Races under way at once.
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=64))]
     at_once: u64,
-    /// Decides who wants what, and what is cut when.
+    /// The seed that chooses the clients' requests and the cuts.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]

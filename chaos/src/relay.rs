@@ -2,7 +2,7 @@
 //! order within a connection but not across connections, as on a link with varying latency.
 //!
 //! ```text
-//! other node ──► called at [ relay: due = now + chance ] ──► peer port of the node
+//! other node ──► called at [ proxy: due = now + random delay ] ──► peer port of the node
 //! ```
 //! The proxy runs as a separate process (`chaos relay`). It reads commands from stdin: `delay LEAST MOST`, in milliseconds.
 
@@ -29,16 +29,16 @@ const WAITING_MAX: usize = 64;
 /// The minimum and maximum delay.
 type DelayRange = [Duration; 2];
 
-/// Where it stands.
+/// The options of `chaos relay`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Serve {
-    /// Where it is called.
+    /// The address on which the proxy listens.
     #[arg(long)]
     listen: SocketAddr,
-    /// What it stands before.
+    /// The address to which the proxy forwards.
     #[arg(long)]
     to: SocketAddr,
-    /// Decides how late.
+    /// The seed of the random delays.
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

@@ -28,7 +28,7 @@ const LATE_PORT: u16 = 7_600;
 /// A port on which nothing listens, so that the client can reach the unit only through the relay.
 const CLOSED_PORT: u16 = 7_700;
 
-/// Over which lines.
+/// The options of `chaos relayed`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Relayed {
     /// What each node can send, in Mbit/s.

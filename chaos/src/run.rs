@@ -2,7 +2,7 @@
 //! worlds, real processes and the simulation, are in `process` and `sim`.
 //!
 //! ```text
-//! for each seed   make a network ─► programs and faults (safety) ─► heal ─► programs alone (liveness) ─► stop ─► checks ─► verdict
+//! for each seed   make a cluster ─► programs and faults (safety) ─► heal ─► programs alone (liveness) ─► stop ─► checks ─► verdict
 //! ```
 //! A harness failure proves nothing. The output and the exit code distinguish it from both a pass and a violation.
 
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Where the network lives.
+/// Whether the cluster is real or simulated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 pub(crate) enum WorldName {
     /// Real processes; with the rights of root in network namespaces of their own.
@@ -26,10 +26,10 @@ pub(crate) enum WorldName {
     Sim,
 }
 
-/// Which world, which seeds, which faults, for how long.
+/// The options of `chaos run`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Run {
-    /// Where the network lives.
+    /// Whether the cluster is real or simulated.
     #[arg(long, value_enum, default_value_t = WorldName::Process)]
     world: WorldName,
     /// The first seed; it decides faults and workload.
@@ -38,7 +38,7 @@ pub(crate) struct Run {
     /// How many seeds, one after another.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub(crate) seeds: u64,
-    /// How faults come.
+    /// The frequency and overlap of faults.
     #[arg(long, value_enum, default_value_t = Profile::Standard)]
     pub(crate) profile: Profile,
     /// Which nodes can be called; with real processes only.

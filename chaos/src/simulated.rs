@@ -23,13 +23,13 @@ const SEEDS_WITH_ALL_WORK: u64 = 10;
 /// The text summary shows at most this many violations.
 const SHOWN_MAX: usize = 8;
 
-/// What only this world takes.
+/// The options that apply only to `--world sim`.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Settings {
     /// World sim: nodes, of which up to five vote and the others replicate; of several numbers each seed takes one.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3", value_parser = clap::value_parser!(u64).range(3..=50))]
     nodes: Vec<u64>,
-    /// World sim: programs do in so many seconds what they else do in one; for hours and days.
+    /// World sim: spreads one second of the clients' work over this many seconds, for runs of hours and days.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pace: u32,
     /// World sim: run so many of the seeds twice, and compare the traces of both.

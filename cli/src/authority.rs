@@ -65,7 +65,7 @@ pub(crate) async fn refuse_untrusted(authority: &Authority, node: &AdminNode) ->
     Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })
 }
 
-/// Starts a new certificate's lease, if it needs one. Open `network` before the new certificate replaces any file.
+/// Starts a new certificate's lease, if it needs one. Open `cluster` before the new certificate replaces any file.
 pub(crate) async fn admit(network: &plantao_client::Cluster, record: &IssuedRecord) -> Result<(), Failure> {
     if record.marks().leased { network.admit(record.into()).await.map_err(Failure::of_order) } else { Ok(()) }
 }

@@ -1,8 +1,8 @@
-//! Diagnoses why a command cannot reach the cluster, in one place for all commands. To "knock" is to probe every node once.
+//! Diagnoses why a command cannot reach the cluster, in one place for all commands. It probes every node once.
 //!
 //! ```text
-//! knock ─► every answer is a refusal that waiting cannot cure ─► that failure, before anything was sent
-//!       └► the command runs, and skips hung nodes ─► slow? knock, and say why ─► failed? knock, and name the cause
+//! probe ─► every answer is a refusal that waiting cannot cure ─► that failure, before anything was sent
+//!       └► the command runs, and skips hung nodes ─► slow? probe, and say why ─► failed? probe, and name the cause
 //! ```
 
 use crate::exit::Exit;

@@ -1,9 +1,10 @@
 //! `plantao`, the operator's CLI. It talks to a cluster through the client library and never opens a data directory.
 //!
 //! ```text
-//! args ─► session (context, zone, output) ─► cmd/<noun> ─► cluster ─► client
+//! args ─► session (context, zone, output) ─► <area>/<command> ─► session/calls ─► client
 //!                                                └► Report ─► output (table, json, tsv)      Failure ─► text, exit
 //! ```
+//! The areas are `monitoring`, `cluster`, `backup`, `security`, `clinic`, `privacy` and `utilities`.
 
 mod access;
 mod args;

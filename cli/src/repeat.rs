@@ -1,4 +1,5 @@
-//! A command of the installation that finds its work done: it succeeds if everything is as asked, and else names the differences.
+//! Makes the installation's commands idempotent. If the object exists as requested, the command succeeds. Otherwise the command
+//! names the differences.
 
 use crate::failure::Failure;
 use crate::output::Report;

@@ -1,7 +1,7 @@
 //! Rows of retention and erasure. No row names a person. They are in a module below `privacy`, because imports read them too.
 //!
 //! ```text
-//! e0 patient[16]      HoldRow             e4 node u64           Drained
+//! e0 patient[16]      HoldRow             e4 node u64           OutboxDrained
 //! e1 number u32       ErasureRow          e5 key id[16]         ClusterTime: the erasure list
 //! e2 patient[16]      u32: its erasure    e7 kind u8 | id[16]   ClusterTime: a node or copy was declared destroyed or stolen
 //! e3                  PrivacyHead

@@ -8,12 +8,12 @@
 //!           copies and drills (41 to 43)
 //! level 4   commands 44 to 59: leases, notices, merged patients, time zones, people; any unit amends a patient; a no-show
 //!           can be taken back
-//! level 5   commands 60 to 181: provisional work, imports, batches, erasure, key rotation; a restored history has an
+//! level 5   commands 60 to 181: provisional work, imports, batches, erasure, key rotation; a restored timeline has an
 //!           identity and a parent
 //! level 6   commands 182 to 201: the gateway and its browsers, programs with a secret, locked servers, accepted risks, held
 //!           import items, the memory of sources, complete snapshots, lost images and stolen copies, an incident's
 //!           assessment and declaration; consents to publication; an approval counts only while its author is entitled;
-//!           terms end by the time of day; the rows of former levels stay; entries of the trail share rows; the light seal
+//!           expiries follow the time of day; the rows of former levels stay; audit entries share rows; the light seal
 //! level 7   evidence that each node sends about itself, devices, the outside monitor
 //! level 8   members that leave after their files are copied; a manager's link needs more than an operator; open steps end
 //!           with their author's right; failed sign-ins from outside count apart; every command that

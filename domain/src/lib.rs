@@ -8,15 +8,17 @@
 //! applies the same log holds the same rows, byte for byte. Content that names or describes a person arrives encrypted and is
 //! never decrypted here.
 //!
-//! Each folder is one area, with its commands, rights, limits and rows. Top-level files serve all areas. A module imports only
-//! from modules below it:
+//! Each folder inside `ops`, `clinic` and `security` is one area, with its commands, rights, limits and rows. A module imports
+//! only from modules below it:
 //! ```text
-//! apply, access, codec, rows, separation   what joins the areas
-//! command                                  the list of commands: number, fields, area
-//! oversight, computers, privacy, rotation, purge, waits, clock_ahead, door,
-//! imports, provisional, people, retirement, notices, certificates, lock, todo,
-//! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
-//! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
+//! rows       the rows of all areas, for readers of the state
+//! engine     applies one log entry: retries, access, the command's rule, the audit entry
+//! command    the list of commands: number, fields, rule
+//! security   key rotation, erasure, the data protection officer's work, backups of other computers
+//! clinic     patients, agenda, records, consents, images, staff, imports, provisional work, the audit trail
+//! ops        members, leadership, keys, certificates, backups, the gateway, the lock, notices
+//! model      the `Rule` trait, row helpers, outcomes, limits, format levels
+//! base       ids, cluster time, `View`, encodings
 //! ```
 //! How a command is added: `docs/contributing.md`.
 #![deny(clippy::float_arithmetic, clippy::iter_over_hash_type, clippy::indexing_slicing)]

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! ec              PurgeRow
-//! ed node u64     Purged
+//! ed node u64     LastPurge
 //! ```
 
 use crate::id::NodeId;

@@ -2,9 +2,9 @@
 //! area; no rule lives here.
 //!
 //! ```text
-//! right ──► level ──► check_limits ──► decide ──► Done: rows to write, what the trail says
+//! right ──► level ──► check_limits ──► decide ──► Effects: rows to write, audit entries
 //!   │ no       │ no       │ no            │ no
-//!   └──────────┴──────────┴───────────────┴─► Rejection: nothing is written but the answer and the trail
+//!   └──────────┴──────────┴───────────────┴─► Rejection: nothing is written but the outcome and an audit entry
 //! ```
 
 use crate::id::{ImportId, NodeId, PatientId, UnitId};
@@ -49,7 +49,7 @@ impl<T: Rule> NeedsFormatLevel for T {
     }
 }
 
-/// How far a right reaches.
+/// The units in which a right applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Scope {
     /// No such right.

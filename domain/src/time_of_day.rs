@@ -16,7 +16,7 @@ pub struct TimeOfDayRow {
     /// The cluster time that stands still. The row is obsolete once cluster time has moved on.
     #[n(0)]
     pub network: ClusterTime,
-    /// The time of day, which is earlier than `network`.
+    /// The time of day, which is earlier than the cluster time.
     #[n(1)]
     pub day: ClusterTime,
 }

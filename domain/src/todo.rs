@@ -1,7 +1,7 @@
 //! Operators' decisions about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
 //!
 //! ```text
-//! 95 id     Remark
+//! 95 id     TodoDecisionRow
 //! ```
 
 use crate::bounds::{operators_reason, require};
@@ -57,7 +57,7 @@ pub(crate) fn remark_key(id: &str) -> Vec<u8> {
     key(prefix::TODO_REMARK, &[id.as_bytes()])
 }
 
-/// All remarks, by id.
+/// Returns the latest decision about each item, by id.
 pub fn remarks(view: &dyn View) -> Result<Vec<Remark>, ViewFault> {
     all(view, KeyRange::with_start(remark_key("")), Order::Ascending, REMARKS_MAX)
 }

@@ -106,7 +106,7 @@ fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> Strin
     })
 }
 
-/// The file links only to itself, so that it works alone on a USB stick. `diagram` gives the address of an SVG file.
+/// The file links only to itself, so that it works alone on a USB drive. `diagram` gives the address of an SVG file.
 fn printable(sources: &Files, language: &Language, diagram: &dyn Fn(&str) -> Option<String>) -> io::Result<String> {
     let Language { contents, emergency, .. } = language;
     let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));

@@ -51,7 +51,7 @@ impl Warning {
                 }
             }
         }
-        // A node's word about itself comes first, and then that of the source.
+        // A node's report about itself comes first, and then that of the source.
         reported.sort_by_key(|(node, one)| (!one.is_own_of(*node), *node != source));
         let mut kept: Vec<(u64, Self)> = Vec::new();
         for (node, one) in reported {
@@ -85,7 +85,7 @@ impl Warning {
         self.scope() == Scope::Unspecified && self.node_id == node
     }
 
-    /// Whether `other`, from the report of `node`, says the same, or only guesses at what this one knows.
+    /// Whether `other`, from the report of `node`, is the same finding, or an indirect observation of it.
     fn replaces(&self, other: &Self, node: u64) -> bool {
         if other.scope() != Scope::Unspecified {
             return self.id == other.id;

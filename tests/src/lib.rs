@@ -4,10 +4,10 @@
 //! ```text
 //! test ─► clients ─► 127.a.b.n:7400 public ┐
 //!                    127.a.b.n:7401 admin  ├ plantaod (a process)
-//! other nodes ─► relay 127.a.b.n:7412 ─► 127.a.b.n:7402 peer ┘
+//! other nodes ─► proxy 127.a.b.n:7412 ─► 127.a.b.n:7402 peer ┘
 //! ```
 //! Each node has its own address in 127/8, derived from this process's id, so no free port is ever searched for and a restarted
-//! node keeps its address. Every connection between nodes passes through a test relay, which can cut the link between two of
+//! node keeps its address. Every connection between nodes passes through a test proxy, which can cut the link between two of
 //! them. However a test ends, dropping the [`network::Network`] kills its processes, and only those.
 #![allow(clippy::unwrap_used, reason = "what a test cannot go on from, it says where")]
 #![allow(clippy::missing_panics_doc, reason = "the same")]

@@ -1,4 +1,4 @@
-//! The addresses of nodes and of the relays between them.
+//! The addresses of nodes and of the proxies between them.
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 

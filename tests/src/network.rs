@@ -1,4 +1,4 @@
-//! Real nodes: a [`LocalNetwork`] whose connections between nodes pass relays, with clients of every identity, and with
+//! Real nodes: a [`LocalNetwork`] whose connections between nodes pass proxies, with clients of every identity, and with
 //! panics where a test cannot go on.
 
 use crate::links::address;

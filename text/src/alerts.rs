@@ -1,6 +1,6 @@
-//! The pages of the alerts, as they stand in `docs/operations`: what `plantao explain PlantaoNoLeader` prints. Whoever is
-//! woken at night may have this tool and no manual. The rules themselves are in `deploy/prometheus/rules.yml`; a test of the
-//! workspace holds the list here to them.
+//! The pages of the alerts, as they stand in `docs/operations`: what `plantao explain PlantaoNoLeader` prints. An operator
+//! on call may have the CLI and no manual. The rules themselves are in `deploy/prometheus/rules.yml`; a test of the
+//! workspace checks this list against them.
 //!
 //! ```text
 //! # NAME  ─ summary and severity
@@ -13,7 +13,7 @@ use super::Lang;
 /// An alert's page in both languages.
 #[derive(Debug)]
 pub struct Alert {
-    /// As in the rules.
+    /// The alert's name in the Prometheus rules.
     pub name: &'static str,
     pt_br: &'static str,
     en: &'static str,
@@ -29,7 +29,7 @@ macro_rules! alerts {
     };
 }
 
-/// All of them, by name.
+/// All alerts, sorted by name.
 pub static ALERTS: &[Alert] = alerts!["PlantaoAttention", "PlantaoFault", "PlantaoNoLeader", "PlantaoUnreachable",];
 
 /// The alert of this name, in any case, with or without `Plantao` before it.
@@ -42,7 +42,7 @@ pub fn find(name: &str) -> Option<&'static Alert> {
 }
 
 impl Alert {
-    /// The whole page.
+    /// Returns the whole page as Markdown.
     pub const fn page(&self, lang: Lang) -> &'static str {
         match lang {
             Lang::PtBr => self.pt_br,
@@ -50,27 +50,27 @@ impl Alert {
         }
     }
 
-    /// Whether somebody must be woken for it.
+    /// Whether the alert must wake the operator on call.
     pub fn is_critical(&self) -> bool {
         self.en.contains("Severity: critical.")
     }
 
-    /// What it means.
+    /// Returns the section that explains the alert.
     pub fn meaning(&self, lang: Lang) -> String {
         section(self.page(lang), of(lang, "O que significa", "Meaning"))
     }
 
-    /// Commands to look with, one a line.
+    /// Returns the commands to run first.
     pub fn first_look(&self) -> Vec<&'static str> {
         self.en.lines().filter_map(|line| line.strip_prefix("$ ")).collect()
     }
 
-    /// What to do.
+    /// Returns the section with the remedy.
     pub fn remedy(&self, lang: Lang) -> String {
         section(self.page(lang), of(lang, "O que fazer", "Remedy"))
     }
 
-    /// When to call whom.
+    /// Returns the section that says when to escalate, and to whom.
     pub fn call(&self, lang: Lang) -> String {
         section(self.page(lang), of(lang, "Quando chamar", "When to call"))
     }
@@ -83,7 +83,7 @@ const fn of(lang: Lang, pt_br: &'static str, en: &'static str) -> &'static str {
     }
 }
 
-/// The text below a heading up to the next, its lines joined; a page without it says nothing.
+/// The text below a heading up to the next, its lines joined; empty if the page lacks the heading.
 fn section(page: &str, heading: &str) -> String {
     let below = page.lines().skip_while(|line| line.strip_prefix("## ") != Some(heading)).skip(1);
     let lines: Vec<&str> = below.take_while(|line| !line.starts_with('#')).map(str::trim).collect();
@@ -95,7 +95,7 @@ fn section(page: &str, heading: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Everybody who is woken finds the same things in the same places.
+    /// An operator on call must find the same sections on every page.
     #[test]
     fn every_page_has_each_section_in_both_languages() {
         let headings =

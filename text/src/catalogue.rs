@@ -1,4 +1,4 @@
-//! Words messages from the Fluent files in `text/messages`.
+//! Renders messages from the Fluent files in `text/messages`.
 //!
 //! A message lies in the file that the first word of its id names, or else in `words.ftl`. A file is parsed when it is first
 //! needed, so a command pays only for what it says.
@@ -53,17 +53,17 @@ impl Lang {
         LOCAL.get().copied().unwrap_or(Self::En)
     }
 
-    /// Words a [`Text`], an error, or anything else that displays messages.
+    /// Renders a [`Text`], an error, or anything else that displays messages.
     pub fn say(self, text: impl std::fmt::Display) -> String {
         self.render(&Text::of(&text))
     }
 
-    /// Words a phrase.
+    /// Renders a phrase.
     pub fn word(self, phrase: Phrase) -> &'static str {
         self.find(phrase.0).unwrap_or(phrase.0)
     }
 
-    /// Words a message without values, if the catalogue has this id.
+    /// Renders a message without values, if the catalogue has this id.
     pub fn find(self, id: &str) -> Option<&'static str> {
         Some(match self.format(id, None)? {
             Cow::Borrowed(text) => text,
@@ -74,7 +74,7 @@ impl Lang {
         })
     }
 
-    /// Words a text. `None` if it came from another version, and this one lacks a message or a value of it.
+    /// Renders a text. `None` if it came from another version, and this one lacks a message or a value of it.
     pub fn translate(self, text: &Text) -> Option<String> {
         match text {
             Text::Literal(text) => Some(text.clone()),

@@ -17,25 +17,25 @@ macro_rules! claims {
             /// In the order in which reports show them.
             pub const ALL: &[Self] = &[$(Self::$claim),*];
 
-            /// As it travels, and in JSON and metrics.
+            /// Returns the claim's name on the wire, in JSON and in metrics.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$claim => $name,)* }
             }
 
-            /// The age beyond which evidence shows nothing.
+            /// Returns the age beyond which evidence no longer supports the claim.
             #[must_use]
             pub const fn fresh_ms(self) -> u64 {
                 match self { $(Self::$claim => $fresh_ms,)* }
             }
 
-            /// For a narrow column of a page.
+            /// Returns a short label for a narrow column of the web app.
             #[must_use]
             pub const fn label(self) -> &'static str {
                 match self { $(Self::$claim => $label,)* }
             }
 
-            /// The statement.
+            /// Returns the claim as a sentence.
             #[must_use]
             pub const fn title(self, lang: Lang) -> &'static str {
                 match (self, lang) { $((Self::$claim, Lang::PtBr) => $portuguese, (Self::$claim, Lang::En) => $english,)* }

@@ -26,22 +26,22 @@ pub struct Code {
 }
 
 impl Code {
-    /// What happened.
+    /// Returns the description of the error.
     pub fn what(self, lang: Lang) -> &'static str {
         self.part(lang, "").unwrap_or_default()
     }
 
-    /// What to do.
+    /// Returns the remedy.
     pub fn fix(self, lang: Lang) -> &'static str {
         self.part(lang, ".fix").unwrap_or_default()
     }
 
-    /// Why it happens.
+    /// Returns the cause of the error, if the catalogue has one.
     pub fn why(self, lang: Lang) -> Option<&'static str> {
         self.part(lang, ".why")
     }
 
-    /// What else the manual says, in English.
+    /// Returns the manual's further details, in English.
     pub fn more(self) -> Option<&'static str> {
         self.part(Lang::En, ".more")
     }

@@ -1,19 +1,19 @@
-//! The limits that end work by themselves. Each has three lines: what ends, what follows from that, and the remedy.
+//! Texts about deadlines that stop work. Each has three lines: what ends, what follows from that, and the remedy.
 
 use crate::{Lang, say};
 
-/// For the first e-mail about the only unit.
+/// Says in the first outage e-mail of a single unit that its provisional work has no deadline.
 pub const NO_DEADLINE: &str = "O modo provisório da única unidade não tem prazo. Ela guarda até 20.000 alterações e 2 GiB de \
                                arquivos, e a página de lá estima quando esse espaço acaba.\n";
 
-/// The first of the three lines with its time, and the other two.
+/// Splits a deadline's text into its first line, with the time filled in, and the other two lines.
 #[must_use]
 pub fn dated<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a str) {
     let (what, rest) = text.split_once('\n').unwrap_or((text, ""));
     (say!(lang, "deadline-ends", what, at), rest)
 }
 
-/// Subject and body.
+/// Returns the subject and body of the e-mail about a deadline.
 #[must_use]
 pub fn mail(text: &str, at: &str, has_ended: bool) -> (String, String) {
     let (title, rest) = dated(Lang::PtBr, text, at);

@@ -1,17 +1,17 @@
-//! The door, and whether a unit's staff could go on without its computer.
+//! Texts about the gateway, and whether a unit's staff could keep working without their server.
 
 use crate::{Lang, say};
 
-/// The case in which nothing is known to be missing, and nothing shows that the staff would go on.
+/// The case in which nothing is known to be missing, and nothing shows that the staff could keep working.
 pub const UNPROVED: &str = "unproved";
 
-/// What is missing, and what to do. A case of a later version is shown as it came.
+/// Returns the missing prerequisite and its remedy. A case of a later version is shown as it came.
 #[must_use]
 pub fn lack(lang: Lang, case: &str) -> (String, String) {
     (say!(lang, "finding-staff-lack", key = case), say!(lang, "finding-staff-lack.fix", key = case))
 }
 
-/// One line about all the units that lack the same. An empty case says that they are ready.
+/// Returns one line about all units that lack the same prerequisite. An empty case says that they are ready.
 #[must_use]
 pub fn staff(lang: Lang, units: &str, case: &str) -> String {
     match (case, lack(lang, case)) {

@@ -3,12 +3,12 @@
 use crate::{Lang, codes, say};
 use plantao_message::{Text, code};
 
-/// Where a remedy is read. The page has no options and no commands, and speaks only Portuguese.
+/// The program that shows a remedy. The web app has no options and no commands, and speaks only Portuguese.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Medium {
-    /// The tool `plantao`.
+    /// The CLI.
     Terminal(Lang),
-    /// The page.
+    /// The web app.
     Page,
 }
 
@@ -44,13 +44,13 @@ pub fn remedy(medium: Medium, code: u32) -> Option<&'static str> {
 pub struct Problem<'a> {
     /// The name of the file.
     pub file: &'a str,
-    /// From 1; 0 for the whole file.
+    /// The line number, from 1; 0 for the whole file.
     pub line: u64,
     /// The title of the column.
     pub column: Option<&'a str>,
     /// The number in `PLT-nnnn`.
     pub code: Option<u32>,
-    /// What differs, is missing or is wrong.
+    /// The fields that differ, are missing or are wrong.
     pub fields: &'a [&'a str],
     /// The other line or object.
     pub other: Option<&'a str>,
@@ -61,7 +61,7 @@ pub struct Problem<'a> {
 }
 
 impl Problem<'_> {
-    /// All of it: `a.csv:7, coluna “Data”: a data ou a hora não é válida (PLT-9212) → escreva como …`.
+    /// The whole sentence: `a.csv:7, coluna “Data”: a data ou a hora não é válida (PLT-9212) → escreva como …`.
     pub fn sentence(&self, medium: Medium) -> String {
         format!("{}: {} → {}", self.place(medium), self.numbered(self.what(medium.lang())), self.remedy(medium))
     }
@@ -99,7 +99,7 @@ impl Problem<'_> {
         self.with_values(lang).or_else(|| self.particulars(lang))
     }
 
-    /// What is wrong here, without the code.
+    /// Describes this problem, without its error code.
     pub fn what(&self, lang: Lang) -> String {
         self.with_values(lang).unwrap_or_else(|| match self.particulars(lang) {
             Some(particulars) => format!("{}: {particulars}", self.general(lang)),
@@ -107,7 +107,7 @@ impl Problem<'_> {
         })
     }
 
-    /// What to do.
+    /// Returns the remedy.
     pub fn remedy(&self, medium: Medium) -> String {
         match self.code.and_then(|code| remedy(medium, code)) {
             Some(remedy) => remedy.to_owned(),
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn the_page_never_advises_an_option_or_a_command() {
-        // The later ones are about options that only the tool has.
+        // The later ones are about options that only the CLI has.
         let of_imports =
             codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9304 | 9320..=9337));
         for code in of_imports {

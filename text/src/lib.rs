@@ -1,4 +1,4 @@
-//! What people read, in English and Portuguese.
+//! The texts for people, in English and Portuguese.
 //!
 //! ```text
 //! messages/en, messages/pt-BR      the catalogue: errors, tables, help and all other sentences of the programs
@@ -29,7 +29,7 @@ pub use functions::{decimal, show_times_in, size, span, time};
 #[doc(hidden)]
 pub use plantao_message::text;
 
-/// Words a message in a language. The arguments after the language are those of [`plantao_message::text`].
+/// Renders a message in a language. The arguments after the language are those of [`plantao_message::text`].
 #[macro_export]
 macro_rules! say {
     ($lang:expr, $($message:tt)*) => { $lang.say($crate::text!($($message)*)) };
@@ -38,7 +38,7 @@ macro_rules! say {
 /// A language of tables and messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lang {
-    /// Portuguese of Brazil.
+    /// Brazilian Portuguese.
     PtBr,
     /// English.
     En,

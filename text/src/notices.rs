@@ -17,10 +17,10 @@ pub mod can_work {
                                      assumir se outro computador parar.";
 }
 
-/// Something that a person should act on.
+/// The text of an e-mail about a problem that a person should act on.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Trouble {
-    /// What happened.
+    /// One line that says what happened.
     pub title: String,
     can_work: String,
     what_to_do: String,
@@ -49,7 +49,8 @@ impl Trouble {
         }
     }
 
-    /// Two running nodes have lost their link. `stranded` is the one that gets no changes, and `hubs` now connect the others.
+    /// Two running nodes have lost their link. `stranded` is the one that gets no changes, and the named relays now connect the
+    /// others.
     #[must_use]
     pub fn cut_link([one, other]: [&str; 2], stranded: Option<&str>, hubs: &str) -> Self {
         let works = match stranded {
@@ -69,7 +70,7 @@ impl Trouble {
         }
     }
 
-    /// A web page has stopped calling the node `name`.
+    /// A web app has stopped calling the node `name`.
     #[must_use]
     pub fn silent_page(name: &str, address: &str) -> Self {
         Self {
@@ -157,7 +158,7 @@ impl Trouble {
         }
     }
 
-    /// The source `name` has sent no new export in time. Nothing is lost: the network only knows less than the source.
+    /// The source `name` has sent no new export in time. Nothing is lost: the cluster only knows less than the source.
     #[must_use]
     pub fn late_source(name: &str) -> Self {
         Self {
@@ -223,10 +224,10 @@ impl Trouble {
     }
 }
 
-/// Added to a relapse.
+/// Added to the e-mail about a problem that returns soon after its end.
 pub const UNSTABLE: &str =
     "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
-/// Added to trouble that comes and goes.
+/// Added to the e-mail about an intermittent problem.
 pub const INTERMITTENT: &str = "\nO problema vai e volta. O próximo aviso só vem quando ele parar de se repetir.\n";
 /// Subject and body of `plantao notice test`.
 pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este endereço. Não é preciso fazer nada.\n");
@@ -260,21 +261,21 @@ pub const MANAGER_DUTIES_CHANGED: Sensitive = (
     "os perfis ou as unidades de um gestor foram alterados",
     "Um gestor pode dar a outros acesso aos prontuários. A página Pessoas mostra quem pode o quê.",
 );
-/// For the former recipients.
+/// The former recipients get this text after a change of the mail settings.
 pub const MAIL_CHANGED: Sensitive = (
     "a configuração dos avisos por e-mail foi alterada",
     "Mudou o servidor, a conta, o remetente, a lista de destinatários ou o monitor externo. Este endereço pode deixar de receber os avisos.",
 );
-/// For the former recipients.
+/// The former recipients get this text after a change of the mail settings.
 pub const MAIL_ENDED: Sensitive = (
     "os avisos por e-mail foram desligados",
     "Ninguém mais recebe avisos de falhas nem de mudanças no acesso dos gestores.",
 );
-/// Who made a sensitive change.
+/// Names the author of a sensitive change by role.
 pub const BY_OPERATOR: &str = "alguém da TI";
-/// Who made a sensitive change.
+/// Names the author of a sensitive change by role.
 pub const BY_MANAGER: &str = "um gestor";
-/// Who confirmed a sensitive change.
+/// Names the approver of a sensitive change by role.
 pub const BY_OFFICER: &str = "quem é encarregado de dados";
 
 /// Subject and body of the message about a sensitive change. It names no person.
@@ -302,14 +303,14 @@ pub const ROTATION_PROPOSED: Step = [
     "A troca só acontece depois que um gestor a confirmar na página Privacidade.",
     "Fale com a TI, por telefone ou pessoalmente, antes de confirmar. Se ninguém pediu a troca, cancele-a na mesma página.",
 ];
-/// A rotation without the paper or the stick waits.
+/// A rotation without the recovery key or the CA drive is in its waiting period.
 pub const ROTATION_WAITS: Step = [
     "uma troca das chaves está em espera",
     "A TI informou que perdeu a chave de recuperação ou o pendrive da autoridade certificadora. A troca acontece três \
      dias depois da confirmação.",
     "Se a troca não foi combinada, cancele-a agora na página Privacidade.",
 ];
-/// Somebody cancelled it.
+/// Somebody cancelled the key rotation.
 pub const ROTATION_CANCELLED: Step = [
     "a troca das chaves foi cancelada",
     "As chaves de criptografia e a chave de recuperação continuam as mesmas.",
@@ -329,7 +330,7 @@ pub const HANDOVER_ASKED: Step = [
      confirmação de um gestor.",
     "Pergunte à TI se o pedido é dela. Depois, confirme ou recuse na página Proteção.",
 ];
-/// The operator got them.
+/// The operator received the passwords of a computer's backups.
 pub const HANDED_OVER: Step = [
     "a senha dos backups de um computador foi entregue à TI",
     "Essa senha abre tudo o que o computador guardou. A entrega ficou registrada na auditoria.",
@@ -354,7 +355,7 @@ pub const PRUNING_UNDONE: Step = [
     "A rede recusou, encerrou a permissão de apagar e traz de volta o que foi apagado com ela.",
     "Peça à TI para obter um backup completo antes de repetir a limpeza. Ela começa por: plantao computer list",
 ];
-/// The network has learned of an extension.
+/// The cluster has recorded an extension of provisional work.
 pub const WORK_EXTENDED: Step = [
     "um gestor prorrogou o modo provisório de uma unidade",
     "Isso ocorreu enquanto ela estava sem contato. Quem perdeu o acesso em outra unidade pôde continuar entrando nela.",
@@ -380,19 +381,19 @@ pub const VOTE_MOVED: Step = [
      suporta mais uma falha. O computador que ficou sem voto continua atendendo a unidade dele.",
     "Nada. A TI vê quem vota em: plantao member list",
 ];
-/// The off-site node takes visitors from the internet.
+/// An operator turned the gateway on.
 pub const DOOR_OPENED: Step = [
     "a TI abriu o acesso de contingência",
     "Se o computador de uma unidade parar, os navegadores conhecidos dela continuam pela internet, por meio de outra unidade.",
     "Se isso não foi combinado, pergunte à TI. Ela fecha o acesso de contingência com plantao gateway close.",
 ];
-/// It takes none any more.
+/// An operator turned the gateway off.
 pub const DOOR_CLOSED: Step = [
     "a TI fechou o acesso de contingência",
     "Se o computador de uma unidade parar, a equipe dela não continua por meio de outra unidade.",
     "Se isso não foi combinado, pergunte à TI.",
 ];
-/// The first browser of a unit has come through the door in an outage.
+/// The first browser of a unit has come through the gateway in an outage.
 pub const DOOR_USED: Step = [
     "uma unidade está trabalhando pelo acesso de contingência",
     "O computador dela parou, ou um gestor está ensaiando a troca. Enquanto isso, os navegadores dela entram pela \
@@ -406,7 +407,7 @@ pub const PROGRAM_PROPOSED: Step = [
     "Um gestor cadastrou um programa, ou pediu para ele um novo segredo ou mais direitos. Nada muda sem uma segunda pessoa.",
     "Outro gestor ou o encarregado de dados confirma ou recusa o pedido na página Pessoas, em Programas.",
 ];
-/// A second person agreed.
+/// A second person confirmed the request for a program.
 pub const PROGRAM_CONFIRMED: Step = [
     "o acesso de um programa foi confirmado",
     "Quem tem o segredo desse programa lê dados de pacientes, também pela internet se o acesso de contingência estiver aberto.",
@@ -430,7 +431,7 @@ pub const ERASURE_WAITS: Step = [
     "A eliminação acontece sete dias depois da confirmação, e não pode ser desfeita.",
     "A página Privacidade mostra quanto tempo falta. Se a eliminação não foi combinada, cancele-a lá.",
 ];
-/// A person or a change cancelled it.
+/// A person, or another change, cancelled the erasure.
 pub const ERASURE_CANCELLED: Step = [
     "uma eliminação de pacientes foi cancelada",
     "Ninguém foi eliminado.",
@@ -443,7 +444,7 @@ pub const ERASURES_LISTED: Step = [
     "Guarde este e-mail. Com a lista, a restauração de um disco antigo não traz de volta os pacientes eliminados. \
      Se o anexo faltar, baixe a lista na página Privacidade.",
 ];
-/// The name of that attachment.
+/// The file name of the attached erasure list.
 pub const ERASURE_LIST_FILE: &str = "eliminacoes.txt";
 
 /// Subject and body of the message about such a step. It names no person.

@@ -1,34 +1,35 @@
-//! What nodes write for the data protection officer: e-mails, terms of the inventory, and the drafts of an incident's notices.
+//! The texts that nodes write for the data protection officer: e-mails, terms of the inventory, and the drafts of an incident's
+//! notices.
 //! All of it is in Portuguese, and no e-mail names a person.
 
 /// The subject of an alert, and what happened.
 pub type Unusual = (&'static str, &'static str);
 
-/// By a person.
+/// A person opened many charts.
 pub const MANY_CHARTS: Unusual =
     ("muitos prontuários abertos", "Uma pessoa abriu mais prontuários em uma hora do que o limite.");
-/// By a certificate.
+/// A program opened many charts.
 pub const MANY_CHARTS_BY_PROGRAM: Unusual =
     ("um programa leu muitos prontuários", "Um programa leu muito mais prontuários em uma hora do que costuma ler.");
-/// A chart at night.
+/// Somebody opened a chart at night.
 pub const NIGHT: Unusual =
     ("prontuário aberto à noite", "Uma pessoa abriu um prontuário no horário noturno da unidade.");
-/// In the whole network.
+/// Many sign-ins failed across the cluster.
 pub const FAILED_SIGN_INS: Unusual =
     ("muitas tentativas de entrar", "Houve muitas tentativas de entrar com senha ou usuário errados em dez minutos.");
-/// Of one login.
+/// Failed sign-ins locked one login.
 pub const LOCKOUT: Unusual =
     ("usuário bloqueado", "Dez tentativas erradas seguidas bloquearam um usuário por 15 minutos.");
-/// Of one actor.
+/// Many reads by one actor were refused.
 pub const REFUSED_READS: Unusual = (
     "muitas consultas recusadas",
     "Uma pessoa ou um programa tentou muitas vezes ver dados que o seu perfil não permite.",
 );
-/// Of one login.
+/// One login was used in two places.
 pub const TWO_PLACES: Unusual =
     ("um usuário em dois lugares", "Um mesmo usuário trabalhou ao mesmo tempo pelas páginas de duas unidades.");
 
-/// Subject and body.
+/// Returns the subject and body of the e-mail about an alert.
 pub fn alert((title, what): Unusual, at: &str) -> (String, String) {
     let body = format!(
         "{what} Foi em {at}.\n\nIsso pode ter uma explicação simples. O alerta não impede ninguém de trabalhar.\n\n\
@@ -37,22 +38,22 @@ pub fn alert((title, what): Unusual, at: &str) -> (String, String) {
     (format!("Uso incomum: {title}"), body)
 }
 
-/// The review of access.
+/// Reminds the officer of the quarterly access review.
 pub const REVIEW_OWED: &str = "Assinar a revisão trimestral de acessos";
-/// The practice incident.
+/// Reminds the officer of the incident exercise.
 pub const PRACTICE_OWED: &str = "Fazer o simulado semestral de incidente";
 
-/// Both notices of an incident.
+/// Reminds the officer of an incident's notices to the ANPD and the patients.
 pub fn notices_owed(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: comunicar a ANPD e os pacientes, ou registrar por que não", incident(is_practice))
 }
 
-/// After a preliminary notice.
+/// Reminds the officer of the supplement to a preliminary notice.
 pub fn supplement_owed(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: complementar a comunicação à ANPD", incident(is_practice))
 }
 
-/// After the notice to the patients.
+/// Reminds the officer to declare to the ANPD that the patients were notified.
 pub fn declaration_owed(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: declarar à ANPD que os pacientes foram comunicados", incident(is_practice))
 }
@@ -61,7 +62,7 @@ const fn incident(is_practice: bool) -> &'static str {
     if is_practice { "Simulado" } else { "Incidente" }
 }
 
-/// A patient's copy.
+/// Reminds the officer of a patient's request for a copy.
 pub fn copy_owed(number: u32) -> String {
     format!("Pedido nº {number}: entregar a cópia ao paciente")
 }
@@ -92,9 +93,9 @@ pub fn patient_retention(chart_years: u16) -> String {
     )
 }
 
-/// How long people are kept.
+/// How long the data of staff is kept.
 pub const STAFF_RETENTION: &str = "Sem prazo: o nome continua na auditoria depois que a pessoa sai.";
-/// How long the trail is kept.
+/// How long the audit trail is kept.
 pub const TRAIL_RETENTION: &str = "Sem prazo. Guarda códigos, e nenhum nome ou conteúdo de paciente.";
 /// How long other computers' backups are kept.
 pub const BACKUPS_RETENTION: &str = "Até a TI permitir a limpeza ou remover o computador, e mais 30 dias.";
@@ -112,7 +113,7 @@ pub fn retention_in_english(sentence: &str, chart_years: u16) -> String {
     }
 }
 
-/// What an incident's file knows. An empty text is missing.
+/// The facts from an incident's file. An empty string means that the fact is missing.
 #[derive(Default)]
 pub struct IncidentFacts {
     pub is_practice: bool,
@@ -122,12 +123,12 @@ pub struct IncidentFacts {
     pub processors: String,
     pub is_small_business: bool,
     pub known_day: String,
-    /// When it happened.
+    /// When the incident happened.
     pub period: String,
     pub is_late: bool,
-    /// All, minors, elderly, and those without a date of birth.
+    /// The counts of all affected patients, of minors, of the elderly, and of those without a date of birth.
     pub affected: Option<[u32; 4]>,
-    /// For a lost computer or copy: whether its keys went too.
+    /// For a lost server or copy: whether its keys were lost too.
     pub keys_lost: Option<bool>,
     /// The notes of the identification.
     pub description: String,

@@ -3,9 +3,9 @@
 use crate::functions::count;
 
 const DAY_MS: i64 = 86_400_000;
-/// Drills are due monthly.
+/// A drill is overdue at this age, because drills are due monthly.
 const OVERDUE_MS: i64 = 35 * DAY_MS;
-/// In a month. It is the goal for one whole restore.
+/// The acceptable downtime in a month, which equals the goal for one whole restore.
 const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
@@ -33,7 +33,7 @@ pub struct Facts {
     /// A restore during or after the period has forgotten the stoppages since its backup.
     pub is_restored: bool,
     pub certificates: Certificates,
-    /// `None` in a network without people.
+    /// `None` in a cluster without people.
     pub people: Option<People>,
     /// The other programs whose exports are imported regularly.
     pub sources: Vec<Source>,
@@ -78,7 +78,7 @@ pub struct Source {
 #[derive(Clone, Debug)]
 pub struct LeftOut {
     pub source: String,
-    /// Rows and files.
+    /// The number of rows and files that need attention.
     pub problems: u64,
     pub stopped_tables: u32,
 }
@@ -96,23 +96,23 @@ impl LeftOut {
 pub struct Copies {
     pub holds: bool,
     pub is_simulated: bool,
-    /// Name, and whether it answered.
+    /// Each node's name, and whether the node answered.
     pub nodes: Vec<(String, bool)>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct Drill {
     pub ms_ago: i64,
-    /// It restored from a disk or a bucket, and not from a node's own archive.
+    /// The drill restored from a disk or a bucket, and not from a node's own archive.
     pub is_of_backup: bool,
     pub has_restored: bool,
-    /// Measured, and the goal.
+    /// The measured value, and the goal.
     pub rpo_ms: (i64, i64),
     pub rto_ms: (i64, i64),
 }
 
 impl Drill {
-    /// Whether it brought the data back, and is not overdue.
+    /// Whether the drill restored the data, and is not overdue.
     #[must_use]
     pub const fn is_recent_proof(&self) -> bool {
         self.has_restored && self.ms_ago <= OVERDUE_MS
@@ -161,7 +161,7 @@ impl People {
     }
 }
 
-/// One topic. It is in order if it has no advice.
+/// One topic of the report. The topic is in order if it has no advice.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Line {
     pub topic: &'static str,
@@ -353,7 +353,7 @@ impl Facts {
     }
 }
 
-/// What a drill has read.
+/// Names the source from which a drill restored.
 #[must_use]
 pub const fn source_of_drill(is_of_backup: bool) -> &'static str {
     if is_of_backup {
@@ -363,7 +363,7 @@ pub const fn source_of_drill(is_of_backup: bool) -> &'static str {
     }
 }
 
-/// As people say it: "6 min 42 s", "2 dias".
+/// Formats a duration for people: "6 min 42 s", "2 dias".
 #[must_use]
 pub fn duration(milliseconds: i64) -> String {
     let pair = |large, unit, small, small_unit| {

@@ -1,5 +1,5 @@
-//! The runbooks of a network: the pages that somebody on duty holds in their hands, with the names of this network in them.
-//! In Portuguese only: they are for the people of a clinic in Brazil. Pure: a network in, pages out. A test of the tool
+//! The runbooks of a cluster: printed pages for the person on duty, with the names of this cluster's nodes.
+//! In Portuguese only: they are for the people of a clinic in Brazil. The functions are pure. A test of the CLI
 //! parses each command.
 
 mod data;
@@ -8,29 +8,30 @@ mod pair;
 
 use crate::functions::count;
 
-/// What the pages about a fault have in common.
+/// The sections that every page about a fault has.
 const HEADINGS: &str = "quem age, como saber, o que fazer, como conferir e como voltar";
 
-/// One page.
+/// One runbook.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Page {
     /// Name of its file, without a directory.
     pub file: String,
-    /// What it is about, one line.
+    /// The page's subject, in one line.
     pub title: String,
-    /// All of it.
+    /// The whole page.
     pub text: String,
 }
 
-/// What the pages say of a network. Names are parts of file names and of commands: the caller has taken out what could be
+/// The facts about a cluster that its runbooks need. Names are parts of file names and of commands: the caller has taken out what
+/// could be
 /// anything else.
 #[derive(Debug)]
 pub struct Network {
-    /// Its short name.
+    /// The cluster's short name.
     pub name: String,
-    /// First eight digits of its id.
+    /// The first eight digits of the cluster's id.
     pub id: String,
-    /// What operators call it.
+    /// The name by which operators know the cluster.
     pub label: String,
     /// When the pages were made, as it is printed.
     pub made: String,
@@ -40,9 +41,9 @@ pub struct Network {
     pub leader: Option<u64>,
     /// Number of the node without which the units do not reach each other.
     pub hub: Option<u64>,
-    /// By number.
+    /// The nodes, sorted by id.
     pub places: Vec<Place>,
-    /// Everything that has a holder.
+    /// The lines of the successor's sheet: each item that somebody holds.
     pub inventory: Vec<String>,
 }
 
@@ -56,7 +57,7 @@ pub struct Place {
     pub medium: String,
     pub address: String,
     pub votes: bool,
-    /// Holds the root key: a unit. False: off-site.
+    /// Whether the node holds the root key. A unit does, and an off-site node does not.
     pub keyed: bool,
 }
 
@@ -66,7 +67,7 @@ impl Network {
         self.places.iter().find(|place| Some(place.number) == self.leader)
     }
 
-    /// Who may lead when `gone` is gone: units first, the off-site node last, as the nodes prefer.
+    /// Returns the nodes that may lead after the loss of `gone`: units first, the off-site node last, as the nodes prefer.
     pub fn successors(&self, gone: u64) -> Vec<&Place> {
         let mut left: Vec<&Place> = self.places.iter().filter(|place| place.votes && place.number != gone).collect();
         left.sort_by_key(|place| (!place.keyed, place.number));
@@ -148,7 +149,7 @@ fn kind(place: &Place) -> &'static str {
     }
 }
 
-/// What the network bears while this many voters are left.
+/// Says which further failures the cluster tolerates while this many voters are left.
 fn bears(left: usize, majority: usize) -> String {
     match left.saturating_sub(majority) {
         0 => "se mais um votante parar, o trabalho fica provisório".to_owned(),

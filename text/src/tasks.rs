@@ -7,14 +7,14 @@ pub const TELL_IT: &str = "Avise a TI.";
 /// The next step when work is in danger.
 pub const CALL_IT: &str = "Ligue para a TI agora.";
 
-/// It names no command.
+/// A finding as a task for the manager. A task names no CLI command.
 #[derive(Clone, Copy, Debug)]
 pub struct Task {
-    /// What is wrong.
+    /// The problem, in the manager's words.
     pub title: &'static str,
-    /// What the manager does.
+    /// The manager's next step.
     pub step: &'static str,
-    /// Caption and address of the page for that.
+    /// The caption and address of a link to the page for that step.
     pub button: Option<(&'static str, &'static str)>,
 }
 

@@ -1,6 +1,6 @@
 //! The ids of the items of `plantao todo` that several programs name.
 
-/// The id of the step that `plantao keys rotate` ticks off.
+/// The id of the step about the CA drive, which `plantao keys rotate` ticks off.
 pub const STICK: &str = "stick";
 /// The item that `plantao runbook` ends.
 pub const RUNBOOKS: &str = "runbooks";

@@ -1,4 +1,4 @@
-//! Unlocked sessions, called *desks*. A browser stores the sessions of several people, and none opens a page by itself. A
+//! Unlocked sessions. A browser stores the sessions of several people, and none opens a page by itself. A
 //! password unlocks one session, which stays unlocked in this process until its idle timeout.
 
 use crate::door::PASS_LIFE;
@@ -26,7 +26,7 @@ pub(crate) struct Desks {
 #[derive(Default)]
 struct All {
     by_ticket: HashMap<String, Desk>,
-    /// The tickets of sessions that were locked while a pass for them may still be valid.
+    /// The tickets of sessions that were locked while a gateway token for them may still be valid.
     closed: HashMap<String, Instant>,
 }
 
@@ -42,7 +42,8 @@ impl Desks {
         all.insert(ticket, Desk { token, unit: String::new(), used: Instant::now(), noted: None }, self.idle);
     }
 
-    /// Accepts an unlocked session that a pass has brought from another unit's web app, unless the session was locked here.
+    /// Accepts an unlocked session that a gateway token has brought from another unit's web app, unless the session was locked
+    /// here.
     pub(crate) fn adopt(&self, ticket: &str, brought: Desk) {
         let mut all = self.all();
         let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.used < brought.used);

@@ -2,11 +2,11 @@
 //! the user's session, and the node decides.
 //!
 //! ```text
-//! browser ─► transport ─► guard ─► Call ─► StaffRequest ─────► pages ─► client ─► node
-//!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
-//! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
-//! program ─► transport ─► fhir ─► client ─► node, which checks the token
-//! another unit's browser ─► gateway ─► the own node ─► transport ─► `door`, which unwraps the request ─► guard
+//! browser ─► listener ─► middleware ─► BrowserRequest ─► StaffRequest ─► pages ─► client ─► node
+//!                                                        ▲ session: who is unlocked   ▲ cluster: which node, and can it work?
+//! restic  ─► listener ─► restic ─► client ─► the own node, which checks the computer's account
+//! program ─► listener ─► fhir ─► client ─► node, which checks the token
+//! another unit's browser ─► gateway ─► the own node ─► listener ─► `gateway`, which unwraps the request ─► middleware
 //! ```
 //! While this server is locked, `lock` answers all requests instead.
 

@@ -1,8 +1,8 @@
 //! Checks that the address in the web app's links still leads to the web app, and reports the result to the node.
 //!
 //! ```text
-//! the address is this computer's      a TLS handshake there must succeed
-//! it was, and is not any more         the page has moved
+//! the address is this server's        a TLS handshake there must succeed
+//! it was, and is not any more         the web app has moved
 //! it never was: a router or a proxy   only a browser's request under that name shows anything
 //! ```
 //! The web app does not connect to itself through a router, because many routers refuse that from inside.

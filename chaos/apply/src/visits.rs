@@ -1,4 +1,4 @@
-//! Builds the Raft log of a clinic whose reception desks interleave their visits. The log's bytes are the same in every run.
+//! Builds the Raft log of a clinic whose agenda columns interleave their visits. The log's bytes are the same in every run.
 
 use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::audit::{Object, ReadNote};

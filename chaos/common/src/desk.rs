@@ -1,4 +1,4 @@
-//! One reception desk: a unit with a professional, a room and a patient that nobody else uses, for timed writes and visits.
+//! A client with its own unit, professional, room and patient, for timed writes and visits.
 
 use plantao_client_core::{Cluster, Id, Written};
 use plantao_proto::public::v1;
@@ -17,7 +17,7 @@ pub struct BookingClient {
 }
 
 impl BookingClient {
-    /// Registers the desk's unit, practitioner, room and first patient.
+    /// Registers the client's unit, practitioner, room and first patient.
     pub async fn open(cluster: Cluster) -> anyhow::Result<Self> {
         let [unit, practitioner, room] = [Id::random()?, Id::random()?, Id::random()?];
         let (unit_id, name) = (unit.to_wire(), format!("desk-{}", &unit.to_string()[..8]));
@@ -78,7 +78,7 @@ impl BookingClient {
         self.book_through(&self.cluster).await.map(drop)
     }
 
-    /// Books the next free slot through the given client instead of the desk's own.
+    /// Books the next free slot through the given connection instead of this client's own.
     pub async fn book_through(&self, cluster: &Cluster) -> anyhow::Result<Written> {
         self.book_as(Id::random()?, cluster).await
     }

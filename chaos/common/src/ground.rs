@@ -21,7 +21,7 @@ const EXIT_INTERRUPTED: u8 = 130;
 /// A running command, which resolves to its exit code.
 pub type CommandRun<'a> = Pin<Box<dyn Future<Output = anyhow::Result<ExitCode>> + 'a>>;
 
-/// What every command takes.
+/// The options that all commands share.
 #[derive(Debug, clap::Args)]
 pub struct CommonOptions {
     /// A file for all figures.
@@ -30,7 +30,7 @@ pub struct CommonOptions {
     /// `plantaod`; default: the one beside this program.
     #[arg(long, value_name = "FILE")]
     program: Option<PathBuf>,
-    /// Where networks live and stay, absent or empty. Default: a temporary directory, removed at the end.
+    /// The directory for clusters, which is kept. It must be absent or empty. Default: a temporary directory, removed at the end.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }

@@ -22,7 +22,7 @@ use std::time::Duration;
 /// When the clients stop, a node may lag by at most the entries written in this time.
 const BEHIND_MAX: Duration = Duration::from_millis(500);
 
-/// What, with how many, how often.
+/// The options of `chaos compare`.
 #[derive(Debug, clap::Args)]
 pub struct Compare {
     /// Programs that wait for each answer, one run for each number.

@@ -19,12 +19,12 @@ const APPLYING: &str = "chaos_apply::apply_log";
 const ANSWERING: &str = "<hyper::proto::h2::server::H2Stream<*> as core::future::future::Future>::poll";
 const CALLS: u64 = 400;
 const NOTE_BYTES: usize = 700;
-/// The desks together write enough to fill the caches of the log and the storage engine.
+/// The clients together write enough to fill the caches of the log and the storage engine.
 const DESKS: usize = 8;
 const VISITS_OF_DESK: usize = 150;
 const REPORT_BYTES: usize = 30_000;
 
-/// What to compare with.
+/// The options of `chaos cost`.
 #[derive(Debug, clap::Args)]
 pub struct Cost {
     /// Figures that --json has written. The command fails if one has grown by a tenth.

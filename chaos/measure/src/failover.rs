@@ -29,7 +29,7 @@ const MEDIAN_MAX: Duration = Duration::from_millis(300);
 /// A frozen leader closes no connection, so voters wait for a late heartbeat and a probe.
 const FROZEN_MEDIAN_MAX: Duration = Duration::from_millis(900);
 
-/// How often, and how.
+/// The options of the command.
 #[derive(Debug, clap::Args)]
 pub struct Failover {
     /// How often the leader is killed.

@@ -3,9 +3,9 @@
 //! panic.
 //!
 //! ```text
-//! a network under load, killed ─► its directories, kept
+//! a cluster under load, killed ─► its directories, kept
 //!   every flip        a copy ─► flip ─► `plantaod verify`: what it says of the copy that nobody touched, or what is wrong
-//!   every nth flip    a node of the network that runs: killed ─► flip ─► started again ─► rows, digests, images as before;
+//!   every nth flip    a node of the running cluster: killed ─► flip ─► started again ─► rows, digests, images as before;
 //!                     a node that refuses gets its directory back, as before the flip, and must start with it
 //! ```
 
@@ -38,16 +38,16 @@ const IMAGE_BYTES: usize = 1_300_000;
 const HEALED_MAX: Duration = Duration::from_secs(120);
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 
-/// How many, and where.
+/// The options of `chaos flips`.
 #[derive(Debug, clap::Args)]
 pub struct Flips {
-    /// Bits, each on its own.
+    /// The number of bits to flip, one at a time.
     #[arg(long, default_value_t = 2_000)]
     count: u64,
-    /// One flip of so many is made on a node of the running network too; 0: none.
+    /// One flip in this many is also made on a node of the running cluster. 0 turns this off.
     #[arg(long, default_value_t = 40)]
     network_every: u64,
-    /// What decides all of them.
+    /// The seed that chooses the bits.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     #[command(flatten)]

@@ -46,13 +46,13 @@ const FILL_SECONDS_MAX: u64 = 20;
 /// The approximate writes per second during filling, used to shorten the last step.
 const FILL_RATE: u64 = 3_000;
 
-/// How much, with how many, how often.
+/// The options of `chaos growth`.
 #[derive(Debug, clap::Args)]
 pub struct Growth {
-    /// Records of the large network; the small one has a tenth.
+    /// Records of the large cluster; the small one has a tenth.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     records: u64,
-    /// Its bookings.
+    /// Bookings of the large cluster.
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     bookings: u64,
     /// Programs that wait for each answer.
@@ -64,7 +64,7 @@ pub struct Growth {
     /// Turns of each side; the median counts.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
     runs: u8,
-    /// Only how long nodes of the large network take to start.
+    /// Only how long nodes of the large cluster take to start.
     #[arg(long)]
     starts_only: bool,
     #[command(flatten)]

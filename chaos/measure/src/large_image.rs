@@ -27,7 +27,7 @@ const PIECE: usize = 1 << 20;
 /// The smallest image size of a `Gallery`. The gallery is created only for its consent.
 const SMALL: usize = 140;
 
-/// How large.
+/// The options of `chaos large-image`.
 #[derive(Debug, clap::Args)]
 pub struct LargeImage {
     /// Bytes of the image, as 2GiB; the disk needs five times as much.

@@ -41,7 +41,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Progress is printed after this many images.
 const TELL_EVERY: u64 = 10_000;
 
-/// How many, and of what size.
+/// The options of `chaos many-chunks`.
 #[derive(Debug, clap::Args)]
 pub struct ManyChunks {
     /// Chunks that each node is to hold; each is an image of its own.

@@ -40,7 +40,7 @@ const LOOK: Duration = Duration::from_millis(100);
 /// Acknowledged writes before and after each step.
 const FLOWING: usize = 20;
 
-/// How much load, and which timers.
+/// The options of `chaos nine`.
 #[derive(Debug, clap::Args)]
 pub struct Nine {
     /// Milliseconds between two writes.

@@ -57,7 +57,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// Acknowledged writes between two phases.
 const FLOWING: usize = 200;
 
-/// For how long.
+/// The options of the command.
 #[derive(Debug, clap::Args)]
 pub struct Overload {
     /// Seconds of each phase.

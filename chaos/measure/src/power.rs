@@ -35,7 +35,7 @@ const SAY_EVERY: u32 = 10;
 /// A node logs this text when its rows did not survive.
 const SET_ASIDE: &str = "the state was set aside";
 
-/// How often, and how.
+/// The options of the command.
 #[derive(Debug, clap::Args)]
 pub struct Power {
     /// How often the power is cut.
@@ -44,13 +44,13 @@ pub struct Power {
     /// Raft timers.
     #[arg(long, value_enum, default_value_t = Timers::Lan)]
     timers: Timers,
-    /// What decides when it is cut, and what is kept.
+    /// The seed that chooses the moments of the cuts and the surviving writes.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Milliseconds that a sync takes, at most: what is cut in the middle needs one.
+    /// Milliseconds that a sync takes, at most. Only a sync that takes time can be interrupted.
     #[arg(long, value_name = "MS", default_value_t = 4, value_parser = clap::value_parser!(u64).range(0..=1_000))]
     sync_ms: u64,
-    /// Milliseconds between two writes; what they leave makes every start longer.
+    /// Milliseconds between two writes. More writes make every start longer.
     #[arg(long, value_name = "MS", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     every_ms: u64,
     /// What was appended may have holes after a cut, as on file systems that let a file grow before its bytes are there.

@@ -42,7 +42,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Acknowledged writes between two phases.
 const FLOWING: usize = 200;
 
-/// For how long.
+/// The options of the command.
 #[derive(Debug, clap::Args)]
 pub struct Scarce {
     /// Seconds of each phase.

@@ -33,10 +33,10 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 const DISK_FACTOR_MAX: u64 = 2;
 const DISK_SLACK_BYTES: u64 = 2 << 30;
 
-/// How far.
+/// The options of `chaos straggler`.
 #[derive(Debug, clap::Args)]
 pub struct Straggler {
-    /// Entries that it is behind.
+    /// The entries by which the off-site node lags.
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     entries: u64,
     #[command(flatten)]

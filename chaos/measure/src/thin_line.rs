@@ -51,19 +51,19 @@ const LAG_WAIT_MAX: Duration = Duration::from_secs(120);
 /// Repair begins ten seconds after an image was committed.
 const BULK_WAIT_MAX: Duration = Duration::from_secs(120);
 
-/// What line, what waits, and how often.
+/// The options of `chaos thin-line`.
 #[derive(Debug, clap::Args)]
 pub struct ThinLine {
-    /// Of the off-site line, as `tc` takes it.
+    /// The off-site link's bandwidth, as `tc` takes it.
     #[arg(long, default_value = "1mbit")]
     rate: String,
-    /// What passes the line at once, as `tc` takes it.
+    /// The burst size of the link, as `tc` takes it.
     #[arg(long, default_value = "16kb")]
     burst: String,
-    /// How long a packet may wait before the line, as `tc` takes it.
+    /// How long a packet may wait in the link's queue, as `tc` takes it.
     #[arg(long, default_value = "400ms")]
     latency: String,
-    /// What images may take of the line, as in `links.bulk`.
+    /// The bandwidth that images may use, as in `links.bulk`.
     #[arg(long, default_value = "1 Mbit/s")]
     bulk: String,
     /// Bytes of images that wait during every run with a backlog, as 200MB.
@@ -72,7 +72,7 @@ pub struct ThinLine {
     /// Pairs of runs.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=100))]
     pairs: u32,
-    /// How long each network has the load in a pair.
+    /// How long each cluster has the load in a pair.
     #[arg(long, value_name = "S", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     seconds: u64,
     /// Writes a second while it has the load; three of four are bookings. More than the line can take as log would measure the line.

@@ -20,11 +20,11 @@ const END_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, Parser)]
 #[command(name = "chaos-disk", version, after_help = steer::ORDERS)]
 struct Arguments {
-    /// Where it is mounted; what it held stands there as plain files when it ends.
+    /// The mount point. On exit, the disk's contents are left there as plain files.
     mount: PathBuf,
-    /// A directory for what is synced, made here, on the file system of MOUNT.
+    /// A new directory for the synced data, on the file system of MOUNT.
     objects: PathBuf,
-    /// What decides which unsynced changes a power cut lets through.
+    /// The seed that chooses which unsynced changes survive a power cut.
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

@@ -19,23 +19,23 @@ pub(super) enum Ailment {
     CrawlingDisk,
     /// Another program has left 4 MiB.
     FullDisk,
-    /// The first of two name servers is dead for all machines, and this one restarts.
+    /// The first of two name servers is dead for all servers, and this one restarts.
     DeadNameServer,
-    /// Both are dead.
+    /// Both name servers are dead.
     NoNameServer,
-    /// The machine restarts with a clock 400 days behind.
+    /// The server restarts with a clock 400 days behind.
     ResetClock,
-    /// Every line between nodes has a round trip of 800 ms.
+    /// Every link between nodes has a round trip of 800 ms.
     LongLines,
-    /// The machine's line is cut again and again, each time for less than `notices.after`.
+    /// The server's link is cut repeatedly, each time for less than `notices.after`.
     FlappingLine,
-    /// The machine is killed again and again, and starts each time.
+    /// The server is killed repeatedly, and starts each time.
     Restarts,
-    /// The machine loses the address at which its staff open the page.
+    /// The server loses the address at which its staff open the web app.
     NewAddress,
-    /// The machine is off until it needs a snapshot, and one bit of the others' snapshots turns.
+    /// The server is off until it needs a snapshot, and one bit of the others' snapshots flips.
     DamagedSnapshot,
-    /// The machine's provider blocks the mail port.
+    /// The server's provider blocks the mail port.
     BlockedMail,
 }
 

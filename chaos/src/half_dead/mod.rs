@@ -19,7 +19,7 @@ use serde::Serialize;
 use statements::Verdict;
 use std::process::ExitCode;
 
-/// Which faults.
+/// The options of `chaos half-dead`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct HalfDead {
     /// One trial with these faults, such as hanging-disk:centro,long-lines. Default: every single fault in turn.

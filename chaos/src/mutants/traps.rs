@@ -11,7 +11,7 @@ pub(super) struct FaultScenario {
     pub(super) faults: &'static [Kind],
     /// Simulated seconds with faults.
     pub(super) seconds: u64,
-    /// Whether every photographer leaves most uploads unfinished.
+    /// Whether every image client leaves most uploads unfinished.
     pub(super) all_careless: bool,
 }
 

@@ -15,10 +15,10 @@ pub(crate) const HUB: usize = 2;
 /// Timeout for the nodes to establish their reverse and relayed connections.
 const SETTLED_MAX: Duration = Duration::from_secs(60);
 
-/// Which nodes can be called.
+/// The set of nodes that accept incoming connections.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
 pub(crate) enum Layout {
-    /// All of them.
+    /// Every node accepts connections.
     #[default]
     Direct,
     /// Only the off-site node; the units are behind NAT.

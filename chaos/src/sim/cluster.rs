@@ -76,7 +76,7 @@ pub(crate) struct Machine {
     pub(crate) log: LogDisk,
     pub(crate) engine: EngineDisk,
     pub(crate) chunks: ChunkDisk,
-    /// The node id. It equals the machine's id at first, and changes when the node rejoins as a new member.
+    /// The node id. It equals the server's id at first, and changes when the node rejoins as a new member.
     number: AtomicU64,
     /// How far the node's clock is ahead.
     skew_ms: Arc<AtomicI64>,
@@ -107,7 +107,7 @@ impl Machine {
         self.starts.load(Ordering::Relaxed)
     }
 
-    /// Creates a machine with empty disks.
+    /// Creates a server with empty disks.
     pub(super) fn new(id: u64, options: &Options) -> Self {
         Self {
             log: LogDisk::default(),
@@ -248,7 +248,7 @@ pub(crate) struct Options {
     /// The number of nodes that join at the start. The profile `members` starts the others when it needs them.
     pub(crate) founders: u64,
     pub(crate) lan: bool,
-    /// Whether every photographer leaves most uploads unfinished.
+    /// Whether every image client leaves most uploads unfinished.
     pub(crate) all_careless: bool,
     /// Whether there is a spare host, which some faults need.
     pub(crate) has_spare: bool,
@@ -406,7 +406,7 @@ impl Cluster {
         tenants.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(place, _)| *place)
     }
 
-    /// The machine whose node currently has this node id, if any.
+    /// The server whose node currently has this node id, if any.
     pub(crate) fn machine_of(&self, number: u64) -> Option<u64> {
         self.machines.iter().find(|(_, machine)| machine.number() == number).map(|(id, _)| *id)
     }
@@ -556,12 +556,12 @@ impl Cluster {
         Ok(way.spread(usize::try_from(nth).unwrap_or(0)))
     }
 
-    /// The machine whose node leads the highest term, even if it is cut off. Must be called outside all hosts.
+    /// The server whose node leads the highest term, even if it is cut off. Must be called outside all hosts.
     pub(crate) fn leader(&self) -> Option<u64> {
         self.leader_by(Running::status)
     }
 
-    /// The machine whose node leads and is in contact with a majority.
+    /// The server whose node leads and is in contact with a majority.
     pub(super) fn leader_now(&self) -> Option<u64> {
         self.leader_by(Running::status_now)
     }

@@ -30,7 +30,7 @@ pub(crate) struct Copy {
 }
 
 impl Machine {
-    /// Replaces the machine's data directory and simulated disks with the copy.
+    /// Replaces the server's data directory and simulated disks with the copy.
     fn put_back(&self, data: &Path, copy: &Copy) -> io::Result<()> {
         if data.exists() {
             fs::remove_dir_all(data)?;

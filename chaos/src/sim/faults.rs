@@ -2,8 +2,8 @@
 //!
 //! A fault that must run alone waits until the cluster is healthy, and all other faults wait until the cluster has recovered:
 //! ```text
-//! old copy   copied ── goes on ── put back ─► refused ─► operator: reinit, join, import ─► whole
-//! two of them                     the second one is put back when the first has its vote again, unless more may fail at once
+//! rollback   copied ── runs on ── rolled back ─► refused ─► operator: reinit, join, import ─► recovered
+//! two of them                     the second is rolled back when the first votes again, unless more may fail at once
 //! ```
 
 use super::cluster::{Cluster, SPARE, host};
@@ -375,7 +375,7 @@ impl Injector {
     }
 }
 
-/// Converts a position, counted from 0, to a machine id, counted from 1.
+/// Converts a position, counted from 0, to a server id, counted from 1.
 fn node_at(at: usize) -> u64 {
     u64::try_from(at).unwrap_or(0) + 1
 }

@@ -42,7 +42,7 @@ pub(crate) struct Invariants {
     last: BTreeMap<u64, Status>,
     /// The index of each node's checkpoint and the number of its engine's syncs, at the last tick.
     checkpoints: BTreeMap<u64, (u64, u64)>,
-    /// How often each machine had started at the last tick.
+    /// How often each server had started at the last tick.
     starts: BTreeMap<u64, u64>,
     /// The term and node id of each leader. openraft orders votes by both, so a term may have two leaders, and the one with the
     /// higher node id is the later one.

@@ -255,7 +255,7 @@ impl Scenario {
     fn photograph(&mut self, number: u64) -> anyhow::Result<()> {
         let (world, clinic, image_ledger) =
             (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic), self.image_ledger.clone());
-        // Avoid multiples of three, which make a photographer leave its uploads unfinished.
+        // Avoid multiples of three, which make an image client leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
         self.at_desk(async move {
             let stop = Arc::new(AtomicBool::new(false));

@@ -19,7 +19,7 @@ use std::time::Duration;
 #[derive(Debug, Parser)]
 #[command(name = "chaos-sim", version)]
 struct Arguments {
-    /// Decides everything.
+    /// The seed, which determines the whole run.
     #[arg(long)]
     seed: u64,
     /// Nodes; up to five of them vote, and the others replicate.
@@ -28,19 +28,19 @@ struct Arguments {
     /// Simulated seconds with faults.
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     seconds: u64,
-    /// Programs do in so many seconds what they else do in one, and so does whatever takes days in a clinic.
+    /// Spreads one second of the clients' and the nodes' periodic work over this many seconds.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pace: u32,
     /// Simulated seconds without faults after that, under load, times the pace.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(8..=3_600))]
     healing: u64,
-    /// How faults come.
+    /// The frequency and overlap of faults.
     #[arg(long, value_enum, default_value_t = Profile::Standard)]
     profile: Profile,
     /// Only these kinds of fault.
     #[arg(long, value_enum, value_name = "KIND,…", value_delimiter = ',', default_values_t = KINDS)]
     faults: Vec<Kind>,
-    /// Every photographer leaves most uploads unfinished, and comes back while their chunks are being deleted.
+    /// Every image client leaves most uploads unfinished, and comes back while their chunks are being deleted.
     #[arg(long)]
     careless: bool,
     /// No faults and no checks: limit each node's line to so many kbit/s, and print what the leader sends.
@@ -61,7 +61,7 @@ struct Arguments {
     /// Logs of the nodes, on standard error.
     #[arg(long)]
     logs: bool,
-    /// A mistake on purpose.
+    /// The planted bug to enable.
     #[cfg(feature = "planted")]
     #[arg(long, value_name = "BUG", value_parser = named)]
     bug: Option<Bug>,

@@ -21,7 +21,7 @@ enum Leadership {
     Ahead,
 }
 
-/// The state of the check for each leader, by term and machine.
+/// The state of the check for each leader, by term and server.
 #[derive(Default)]
 pub(crate) struct SteadyTime(BTreeMap<(u64, u64), Leadership>);
 

@@ -1,7 +1,7 @@
 //! `chaos-sim --uplink`: measures the leader's outgoing traffic to the other nodes, on slow links and without faults.
 //!
 //! ```text
-//! the network makes itself ─► every line is limited ─► nobody works: count ─► one program adds records: count
+//! the cluster forms ─► every link is limited ─► count idle traffic ─► count traffic while one client adds records
 //! ```
 
 use super::cluster::{Cluster, Options, simulation};

@@ -1,4 +1,4 @@
-//! Photographers: clients that store and read images and documents. A few contents of one or more chunks recur, so images share
+//! Clients that store and read images and documents. A few contents of one or more chunks recur, so images share
 //! chunks. After a timeout, a client retries with the same ids, abandons the upload, or leaves it open. It stores the same
 //! content again just when nodes may be deleting the leftover chunks. Every download is compared byte by byte.
 
@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// The base of the photographers' random streams, distinct from those of the other clients.
+/// The base of the image clients' random streams, distinct from those of the other clients.
 const STREAM: u64 = 1 << 34;
 /// The number of distinct contents for all patients. They are few, so that one upload needs the chunks that another left behind.
 const CONTENTS: u64 = 12;
@@ -35,7 +35,7 @@ const CLERKS_PATIENCE: Duration = Duration::from_secs(3);
 const PAUSE: [Duration; 2] = [Duration::from_millis(150), Duration::from_millis(1_200)];
 /// The range of a call's timeout.
 const PATIENCE: [Duration; 2] = [Duration::from_millis(150), Duration::from_secs(12)];
-/// One photographer in this many is careless: it mostly uploads long, unique contents and stops after a chunk or two. Those
+/// One image client in this many is careless: it mostly uploads long, unique contents and stops after a chunk or two. Those
 /// chunks stay unreferenced, and are garbage-collected.
 const CARELESS_EVERY: u32 = 3;
 const CARELESS_PERCENT: u64 = 75;
@@ -105,13 +105,13 @@ struct LedgerState {
     odd: Vec<(Id, String)>,
 }
 
-/// The photographers' shared record of uploads and reads. Clones share their state.
+/// The image clients' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ImageLedger(Arc<Mutex<LedgerState>>);
 
 impl ImageLedger {
     fn with<T>(&self, look: impl FnOnce(&mut LedgerState) -> T) -> T {
-        // Each change is one insertion, so the album is consistent even if the lock is poisoned.
+        // Each change is one insertion, so the ledger is consistent even if the lock is poisoned.
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -265,7 +265,7 @@ pub(crate) struct Photographer<W> {
 }
 
 impl<W: World> Photographer<W> {
-    /// Creates the photographer `number` for a seed. Numbers start at 1.
+    /// Creates the image client `number` for a seed. Numbers start at 1.
     pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, image_ledger: &ImageLedger) -> Self {
         Self {
             cluster: world.cluster(number),
@@ -285,17 +285,17 @@ impl<W: World> Photographer<W> {
         Self { pace, ..self }
     }
 
-    /// Makes the photographer leave most uploads unfinished, whatever its number.
+    /// Makes the image client leave most uploads unfinished, whatever its number.
     pub(crate) fn careless(self) -> Self {
         Self { is_careless: true, ..self }
     }
 
-    /// Replaces the photographer's connection to the cluster.
+    /// Replaces the image client's connection to the cluster.
     pub(super) fn through(self, cluster: Cluster) -> Self {
         Self { cluster, ..self }
     }
 
-    /// Records each patient's consent to images. Call this once, before any photographer runs.
+    /// Records each patient's consent to images. Call this once, before any image client runs.
     ///
     /// # Errors
     /// Fails if the cluster does not accept a consent after all retries.

@@ -65,7 +65,7 @@ pub(crate) struct OfUnit {
     unit: Option<String>,
 }
 
-/// `unit list`.
+/// Runs `plantao unit`.
 pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UnitCommand::Add(args) => add::unit(args, session).await,
@@ -85,7 +85,7 @@ pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exi
     }
 }
 
-/// `practitioner list`.
+/// Runs `plantao practitioner`.
 pub(crate) async fn practitioners(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         PractitionerCommand::List(OfUnit { unit }) => unit,
@@ -101,7 +101,7 @@ pub(crate) async fn practitioners(command: PractitionerCommand, session: &Sessio
     session.list(&labelled_view("practitioner_list", "practitioners", at.as_ref(), &rows, &names, session.out.lang))
 }
 
-/// `room list`.
+/// Runs `plantao room`.
 pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         RoomCommand::List(OfUnit { unit }) => unit,

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! every admin endpoint: Diagnose + GetStatus, with the time that took ─┐
-//! every public endpoint: does anybody listen?                         ─┼► Gathered ─► findings ─► table, JSON, exit
+//! every public endpoint: does anybody listen?                         ─┼► Diagnostics ─► findings ─► table, JSON, exit
 //! own certificates and keys                                           ─┘
 //! ```
 
@@ -38,7 +38,7 @@ use tokio::task::JoinSet;
 
 /// The number of pairs among five nodes.
 const PAIRS_SHOWN_MAX: usize = 10;
-/// The check of the faults that have none of their own.
+/// The check id for faults that belong to no other check.
 const OTHER_FAULTS: &str = "D40";
 
 /// How much.
@@ -155,9 +155,9 @@ struct Finding {
     values: Vec<String>,
     seen: Text,
     help: Text,
-    /// Its id in `plantao todo`, under which an operator accepts a risk. Empty for the CLI's own findings.
+    /// The finding's id in `plantao todo`, under which an operator accepts a risk. Empty for the CLI's own findings.
     todo_id: String,
-    /// It follows from a supported layout.
+    /// The finding is a known limit of a supported layout.
     is_limit: bool,
 }
 

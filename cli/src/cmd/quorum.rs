@@ -24,7 +24,6 @@ pub(crate) enum QuorumCommand {
     Recover(recover::RecoverArgs),
 }
 
-/// One member.
 #[derive(Debug)]
 struct Voice {
     name: String,
@@ -47,7 +46,7 @@ struct Picture {
 }
 
 impl Picture {
-    /// `None` when nobody answered.
+    /// Merges the responses of all nodes. Returns `None` if no node answered.
     fn of(asked: &[Asked]) -> Option<Self> {
         let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
         // Only the newest incarnation is the cluster, so members of earlier incarnations are ignored.

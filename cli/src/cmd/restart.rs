@@ -1,8 +1,8 @@
 //! `plantao restart`: restarts processes one at a time, and stops at the first process that does not recover.
 //!
 //! ```text
-//! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's pages follow it
-//! for each: can the others carry on? ─► order ─► another run answers ─► it has caught up, and has its key ─► it stays up
+//! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's web apps follow it
+//! for each: can the others carry on? ─► restart ─► a new process answers ─► it has caught up, and has its key ─► it stays up
 //! ```
 
 use super::processes::{Machine, Machines};

@@ -3,7 +3,7 @@
 //! `--lang` says, because they are for the people of a clinic in Brazil.
 //!
 //! ```text
-//! GetStatus of every node ─► Network (who, where, what votes) ─► pages (pure) ─► files, or the standard output
+//! GetStatus of every node ─► cluster description (nodes, sites, voters) ─► pages (pure) ─► files, or the standard output
 //! ```
 
 #[cfg(test)]

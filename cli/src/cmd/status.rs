@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! leader's answer ──► members, what each has, when it last answered
-//! each own answer ──► role, applied, seal, certificate, faults (a silent node: only what the leader knows)
+//! each own answer ──► role, applied, root key, certificate, faults (a silent node: only what the leader knows)
 //! all answers ──────► links between nodes: what a node says of its own calls before what others say of them
 //! ```
 
@@ -173,7 +173,7 @@ struct Node {
 }
 
 impl Status {
-    /// `None` when nobody answered.
+    /// Merges the responses of all nodes. Returns `None` if no node answered.
     pub(crate) fn merge(asked: &[Asked]) -> Option<Self> {
         let answers: Vec<_> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
         // A deposed leader may still claim leadership, so the higher term wins.

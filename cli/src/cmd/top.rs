@@ -1,8 +1,8 @@
 //! `plantao top`: the cluster on one screen, refreshed every two seconds.
 //!
 //! ```text
-//! status + health of every node, one round at a time ─► Model::update (pure) ─┐
-//! keys ─────────────────────────────────────────────► Model::key (pure) ──────┴► screen::draw (pure) ─► terminal
+//! status + health of every node, one round at a time ─► model.update (pure)  ─┐
+//! keys ─────────────────────────────────────────────► model.handle_key (pure) ┴► screen::draw (pure) ─► terminal
 //! ```
 //! Nothing here changes the cluster. The nodes are polled in a separate task, so a slow node never delays a key or a redraw. The
 //! terminal is restored on exit, also after a panic or a signal.

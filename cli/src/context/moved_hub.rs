@@ -7,7 +7,7 @@ use plantao_client::config::{Contexts, Ports};
 use plantao_client::{Cluster, ConnectOptions};
 use std::path::Path;
 
-/// Saves `hub` as the address of the one member that can be called, if the units answer through it. Otherwise nothing changes.
+/// Saves the relay's address as that of the only member that accepts calls, but only if the units answer through it.
 pub(crate) async fn follow_moved_hub(hub: &Ports, name: &str, path: &Path, options: &ConnectOptions) -> Option<()> {
     let mut contexts = Contexts::load(path).ok()?;
     let mut context = known_nodes::complete(contexts.get(Some(name), path).ok()?.1, name, path);

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// Writes each page atomically, and reports the paths. If a file already exists and `force` is not set, nothing is written.
 ///
 /// # Errors
-/// The directory cannot be made, or a file cannot be written.
+/// Fails if the directory cannot be created, or a file cannot be written.
 pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force: bool) -> Result<Report, Failure> {
     fs::create_dir_all(directory).map_err(|source| Failure::WriteFile { path: directory.to_owned(), source })?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();

@@ -42,7 +42,7 @@ pub(super) struct Agenda {
     pub(super) without_ids: HashSet<u32>,
     /// The missing values of each row in the current batch.
     pub(super) blanks: HashMap<Place, Blanks>,
-    /// For the source's memory: whether every accepted row had each trait.
+    /// For the source's history: whether every accepted row had each trait.
     pub(super) traits: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,

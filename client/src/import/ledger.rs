@@ -1,4 +1,4 @@
-//! Counts the outcome of each entry, turns its trouble into an issue, and reports progress.
+//! Counts the outcome of each entry, turns its error into an issue, and reports progress.
 
 use super::intake::{Export, Fault, Outline, Phase, Place, Problem, Verdict};
 use super::report::*;
@@ -264,7 +264,7 @@ impl<'a> Ledger<'a> {
         });
     }
 
-    /// Reports an additional trouble of an entry that is already counted.
+    /// Reports an additional error of an entry that is already counted.
     pub(super) fn remark(&mut self, place: Place, trouble: Trouble) {
         if !self.repeats_question(place, &trouble)
             && let Some(issue) = self.explain(place, trouble)

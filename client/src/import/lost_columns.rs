@@ -1,6 +1,6 @@
 //! An update replaces an item's slot, status, service and further columns. So it holds a row whose table lacks a column for which
 //! the stored item has a value: the export probably has another layout. An agenda without its ids, status or unit would also get
-//! its new rows wrong, which no stored item shows. So the source's memory records which of these columns the agenda had.
+//! its new rows wrong, which no stored item shows. So the source's history records which of these columns the agenda had.
 
 use super::ITEMS_AT_ONCE;
 use super::bookings::{self, Agenda, BookingItem};
@@ -88,7 +88,7 @@ fn looks_new(one: &BookingItem) -> bool {
 }
 
 impl Run<'_> {
-    /// Returns the columns that the source's memory tracks: each title, its trait, and whether this row has a value.
+    /// Returns the columns that the source's history tracks: each title, its trait, and whether this row has a value.
     fn watched(&self, agenda: &Agenda, one: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
         let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
         let blanks = agenda.blanks.get(&one.place)?;

@@ -7,7 +7,7 @@
 //! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
 //! | is an agenda, and has lost all its rows | with an update, reports that too |
 //!
-//! A table is identified by its name without numbers. The memory also has the user's answers about the tables.
+//! A table is identified by its name without numbers. The history also has the user's answers about the tables.
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
@@ -264,7 +264,7 @@ impl Run<'_> {
             for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !tonight.contains(it)) {
                 if lasting.remove(&column) && *repeats && !options.trusts_export {
                     self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::FormerMeaning));
-                    // Unnamed sources share one memory, so they get this report only once.
+                    // Unnamed sources share one history, so they get this report only once.
                     lasting.extend(options.source.is_some().then_some(column));
                 }
             }

@@ -9,7 +9,7 @@ use crate::id::Id;
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use std::collections::HashSet;
 
-/// With more newcomers than this, the export is a first import rather than a set of corrections.
+/// With more unmatched patients than this, the export is a first import rather than a set of corrections.
 pub(super) const NEWCOMERS_MAX: usize = 5_000;
 
 impl Run<'_> {
@@ -18,7 +18,7 @@ impl Run<'_> {
         self.network.options.is_update && !arrival.has_id && is_unknown && !finding.is_denied
     }
 
-    /// Finds for each newcomer a similar patient of this source whom no other row of the export matches.
+    /// Finds for each unmatched patient a similar patient of this source whom no other row of the export matches.
     pub(super) async fn find_lookalikes(&self, newcomers: &mut [(Arrival, v1::ItemFinding)]) -> Result<(), Trouble> {
         let present = if newcomers.is_empty() { HashSet::new() } else { self.roster.registrations() };
         for (arrival, _) in newcomers {

@@ -1,4 +1,4 @@
-//! The patient phase: it surveys the patients, and lets each one [arrive](super::arrival).
+//! The patient phase: it indexes the patients of the files, and then matches each one to a chart.
 
 use super::arrival::{Arrival, Ending, Number};
 use super::directory::REMEMBERED_MAX;
@@ -20,7 +20,7 @@ use plantao_proto::public::v1;
 const SURVEY_SHOWN_MIN: u64 = 50_000;
 
 impl Run<'_> {
-    /// Fills the roster.
+    /// Fills the index of the files' patients.
     pub(super) async fn survey_patients(&mut self) -> Result<(), Halt> {
         let count = self.export.count(Phase::Patients);
         self.roster.reserve(usize::try_from(count).unwrap_or(0));
@@ -88,7 +88,7 @@ impl Run<'_> {
         }
         match Box::pin(self.find_lookalikes(&mut newcomers)).await {
             Err(Trouble::Call(error)) => return Err(error.into()),
-            // If the cluster is unreachable, each newcomer fails individually.
+            // If the cluster is unreachable, each unmatched patient fails individually.
             Ok(()) | Err(_) => self.settle_arrivals(newcomers).await,
         }
         self.send_holds().await
@@ -102,7 +102,7 @@ impl Run<'_> {
         }
     }
 
-    /// Builds a patient's arrival. `Err` has the outcome of a line that needs no call.
+    /// Prepares a patient for matching. `Err` has the outcome of a line that needs no call.
     fn arrival(&mut self, place: Place, patient: Patient) -> Result<Arrival, Outcome> {
         let label = self.roster.label(&patient);
         if let Some(first) = self.roster.take_up(&label) {

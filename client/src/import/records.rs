@@ -85,7 +85,7 @@ impl Run<'_> {
         Ok(waiting)
     }
 
-    /// Gives a record the document of its first reading if the cluster knows it so, because a repeated import changes nothing.
+    /// Gives a record its legacy document if the cluster stores that form, so that a repeated import changes nothing.
     /// A dry run lists those records, so that a clinician can compare them with the source.
     async fn keep_first_readings(&mut self, candidates: &mut [Candidate<Entry>]) -> Result<(), Halt> {
         let (mut asked, mut queries) = (Vec::new(), Vec::new());

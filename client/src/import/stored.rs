@@ -24,7 +24,7 @@ pub(super) fn references(item: &Item) -> &[Who] {
 }
 
 impl Run<'_> {
-    /// Lists the cluster's objects for an item that is held with this trouble. A failed query only shortens the list.
+    /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
     pub(super) async fn probe(&mut self, place: Place, item: &Item, trouble: &Trouble) {
         let (fault, mut suspects) = match trouble {
             _ if !self.network.options.is_dry_run || self.expected.is_some() || self.network.is_own_extract => return,

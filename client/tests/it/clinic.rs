@@ -1,5 +1,5 @@
-//! A node as small as these tests need it: one table in memory, outcomes kept by request id, bookings that may not
-//! overlap, and a script of what goes wrong.
+//! A minimal fake node. It has one table in memory, outcomes by request id, bookings that may not
+//! overlap, and a script of faults.
 
 use bytes::Bytes;
 use plantao_client::error::{CODE_KEY, NOT_DONE, OUTCOME_KEY};
@@ -12,20 +12,20 @@ use std::sync::{Arc, Mutex};
 use tokio_stream::Stream;
 use tonic::{Code, Request, Response, Status};
 
-/// What goes wrong with one write.
+/// A fault that is injected into one write.
 #[derive(Clone, Copy, Debug)]
 pub enum Trouble {
-    /// Nothing.
+    /// The call succeeds.
     None,
-    /// It is done, and the answer is lost.
+    /// The node applies the call, but the response is lost.
     LostAnswer,
-    /// It is not done, and the node says so.
+    /// The node does not apply the write, and says so.
     NotDone,
-    /// It is not done, the node says so, and would say so again.
+    /// The node is sealed: it refuses the write, and would refuse a retry.
     Sealed,
-    /// It is not done, for this reason.
+    /// The node refuses the write with this status code.
     Refuse(Code),
-    /// The answer is a rejection of this number.
+    /// The rules reject the write with this error code.
     Reject(u32),
 }
 
@@ -37,7 +37,7 @@ pub struct State {
     rooms: Vec<v1::Room>,
     practitioners: Vec<v1::Practitioner>,
     patients: Vec<v1::PatientSummary>,
-    /// What was registered, for whoever reads a patient.
+    /// The registered patients, as `GetPatient` returns them.
     pub people: HashMap<Bytes, v1::Patient>,
     pub records: HashMap<Bytes, v1::AddRecordRequest>,
     pub consents: Vec<v1::Consent>,
@@ -45,9 +45,9 @@ pub struct State {
     /// Request ids of the writes that came, in order.
     pub seen: Vec<Bytes>,
     pub script: VecDeque<Trouble>,
-    /// When the script is over.
+    /// The fault for every write after the script has ended.
     pub otherwise: Option<Trouble>,
-    /// Streams of a watch, one after the other; `from_index` of each request.
+    /// The events of each successive watch call.
     pub streams: VecDeque<Vec<v1::watch_response::Event>>,
     pub watched_from: Vec<u64>,
     pub gallery: crate::gallery::Gallery,
@@ -60,7 +60,7 @@ fn confirmed(changed: bool) -> Outcome {
     Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() })
 }
 
-/// As a node answers for what is there already under the same id, whatever its content.
+/// Returns a node's outcome for a write whose id already exists, whatever its content.
 fn kept(is_same: bool) -> Outcome {
     let kept_content = if is_same { v1::KeptContent::Same } else { v1::KeptContent::Different };
     Outcome::Confirmed(v1::Confirmed {
@@ -139,14 +139,14 @@ impl Clinic {
     }
 }
 
-/// Stands for the secret of a network.
+/// Imitates the id that a cluster derives from a label with its secret key.
 pub fn secret_id(label: &str) -> Id {
     id_for_label(LabelKind::Patient, &format!("secret {label}"))
 }
 
 type Answer<T> = Result<Response<T>, Status>;
 
-// As the attribute on the trait would write it: it does not look into macros.
+// This is the expansion of `async_trait`, written out because that attribute does not look into macros.
 macro_rules! not_here {
     ($($name:ident($request:ident) -> $response:ident;)*) => {$(
         fn $name<'a, 'b>(
@@ -241,7 +241,7 @@ impl v1::patient_service_server::PatientService for Clinic {
         let request = request.into_inner();
         let demographics = request.demographics.unwrap();
         let is_other = self.0.lock().unwrap().people.get(&request.patient_id).is_some_and(|there| {
-            // As the rules have it: unit and CPF.
+            // Checks the unit and the CPF, as the real rules do.
             let cpf = there.demographics.as_ref().map(|it| it.cpf.clone());
             there.unit_id != request.unit_id || cpf != Some(demographics.cpf.clone())
         });

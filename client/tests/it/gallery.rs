@@ -1,4 +1,4 @@
-//! Images in the clinic of these tests: uploads with chunks in memory, and a script of what goes wrong with each call.
+//! The fake node's image service: uploads with chunks in memory, and a script with a fault for each call.
 
 use crate::clinic::Clinic;
 use bytes::Bytes;
@@ -12,22 +12,22 @@ use tonic::{Code, Request, Response, Status, Streaming};
 
 const CHUNK: usize = 1 << 20;
 
-/// What goes wrong with one call that brings, ends or gives bytes.
+/// A fault that is injected into one call that uploads, finishes or downloads an image.
 #[derive(Clone, Copy, Debug)]
 pub enum Cut {
-    /// Nothing.
+    /// The call succeeds.
     None,
-    /// After so many chunks the connection ends.
+    /// The connection ends after this many chunks.
     After(u32),
-    /// The same, and another node goes on, which has only this many.
+    /// Like `After`, but the node that takes over has only the second number of chunks.
     LosesAllBut(u32, u32),
-    /// It is done, and the answer is lost.
+    /// The node applies the call, but the response is lost.
     LostAnswer,
-    /// It waits for another site.
+    /// The upload waits for a copy at another site.
     Waits,
-    /// Its lease is over: the upload is closed.
+    /// The upload's lease has expired, so the upload is closed.
     Expires,
-    /// A chunk of the answer is another.
+    /// One chunk of the response is corrupted.
     Flips,
 }
 
@@ -40,7 +40,7 @@ pub struct Upload {
 #[derive(Default)]
 pub struct Gallery {
     pub uploads: HashMap<Bytes, Upload>,
-    /// Image to upload.
+    /// Maps an image id to its upload id.
     pub images: HashMap<Bytes, Bytes>,
     pub script: VecDeque<Cut>,
     pub chunks_taken: u32,

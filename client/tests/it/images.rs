@@ -1,4 +1,4 @@
-//! Images go in and out whatever is cut: the same bytes, once, under the same ids.
+//! Uploads and downloads survive interruptions: the same bytes arrive once, under the same ids.
 
 use crate::clinic::Clinic;
 use crate::gallery::Cut;
@@ -73,7 +73,7 @@ fn kept(clinic: &Clinic, image: Id) -> Vec<u8> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_image_arrives_once_whatever_is_cut() {
     let (network, clinic) = (Network::new(), Clinic::default());
-    // One node that is down, two that share what they have.
+    // One node is down, and two nodes share their state.
     let addresses = [nobody().await, network.serve(1, &clinic).await, network.serve(2, &clinic).await];
     let cluster = network.client("a", &addresses, patient());
     let small = content(2 * MIB + 17);
@@ -107,14 +107,14 @@ async fn an_image_arrives_once_whatever_is_cut() {
         let lost = cuts.iter().any(|cut| matches!(cut, Cut::LostAnswer));
         assert_eq!(is_new(&put_now), !lost, "{cuts:?}");
         assert!(kept(&clinic, new.image_id) == *content, "{cuts:?}");
-        // The same again is there already, and takes no chunk twice.
+        // A repeated upload finds the image, and sends no chunk twice.
         let taken = clinic.0.lock().unwrap().gallery.chunks_taken;
         assert!(!is_new(&put(&cluster, &new, content).await.unwrap()));
         assert_eq!(clinic.0.lock().unwrap().gallery.chunks_taken, taken);
     }
 }
 
-// A program that was killed begins again with the same ids: what came before is not sent twice.
+// A killed client starts again with the same ids, and does not resend the chunks that arrived.
 #[tokio::test]
 async fn another_program_goes_on_where_one_was_killed() {
     let (network, clinic) = (Network::new(), Clinic::default());
@@ -179,11 +179,11 @@ async fn patience_ends_and_says_what_is_known() {
     script(&clinic, &[Cut::Waits; 1_000]);
     let put = cluster.put_image_with(&new(0), Arc::new(good.clone()), &options, tell).await;
     assert!(matches!(put, Err(PutError::Waiting { .. })) && waited, "{put:?}");
-    // Committed, and nobody ever says so.
+    // The upload commits, but every response is lost.
     script(&clinic, &[Cut::LostAnswer; 1_000]);
     let alone = network.client("b", &[nobody().await], hasty());
     let mut put = alone.put_image_with(&new(1), Arc::new(good.clone()), &options, |_| {}).await;
-    // A try that is cut off by its deadline, as on a machine that stands still, is rightly unknown; not each of many
+    // An attempt that hits its deadline, as on a stalled host, is rightly unknown. But not every one of many attempts
     // is cut off.
     for _ in 0..20 {
         if !matches!(put, Err(PutError::Call(Error::Unknown { .. }))) {
@@ -196,8 +196,8 @@ async fn patience_ends_and_says_what_is_known() {
     assert!(matches!(put, Err(PutError::Call(Error::Unknown { .. }))), "{put:?}");
 }
 
-// The call that brings the end may have been done when its answer is lost. Whatever ends the put after that, chunks
-// that nobody takes or a file that shrank meanwhile, does not make a failure of it.
+// The finishing call may have been applied although its response was lost. A later error, such as refused chunks
+// or a file that has shrunk, must therefore not be reported as a failure.
 #[tokio::test]
 async fn what_may_have_been_done_is_never_called_a_failure() {
     let (network, clinic) = (Network::new(), Clinic::default());

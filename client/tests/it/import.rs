@@ -1,4 +1,4 @@
-//! A clinic's files: what is good is brought over once, what is bad is told, and nothing else stops.
+//! An import stores each good line once, and reports each bad line without stopping.
 
 use crate::clinic::Clinic;
 use crate::transport::{Network, hasty, nobody, patient};
@@ -26,7 +26,7 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
         }
     };
     let report = Importer::new(&cluster).run(directory.path(), &on_progress).await.unwrap();
-    // Programs run these in tasks of their own.
+    // Callers spawn these futures, so they must be `Send`.
     let send = |_: &dyn Send| {};
     send(&Importer::new(&cluster).run(directory.path(), &on_progress));
     send(&read_back(&cluster, directory.path(), LOCAL, &on_progress));
@@ -57,11 +57,11 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
     let conflicts = submit_conflicting(&cluster, &directory.path().join(CONFLICTING_FILE)).await.unwrap();
     assert!(conflicts.holds() && conflicts.submitted == 50, "{conflicts:?}");
     assert_eq!(conflicts.practitioner + conflicts.room + conflicts.patient, 50);
-    // What is free is accepted, and that must show.
+    // A booking of a free slot is accepted, and the report must show that.
     let free = submit_conflicting(&cluster, &directory.path().join("appointments.ndjson")).await.unwrap();
     assert!(!free.holds() && free.accepted == 300);
 
-    // One byte of one document on the node is another.
+    // One byte of one stored document is changed.
     let record: serde_json::Value = serde_json::from_str(
         fs::read_to_string(directory.path().join("records.ndjson")).unwrap().lines().last().unwrap(),
     )
@@ -239,7 +239,7 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     let good = [
         of(photograph(path, "images/0.jpg", 3_000_000, 1), "p-1"),
         of(photograph(path, "images/1.jpg", 500, 2), "p-1"),
-        // As the one before in all that an id is made of.
+        // This row equals the previous one in every value from which an id is derived.
         of(photograph(path, "images/2.jpg", 500, 3), "p-1"),
     ];
     let spoiled = of(photograph(path, "images/4.jpg", 500, 4), "p-1");
@@ -288,14 +288,14 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     let back = read_back_images(&cluster, path, LOCAL, &|_| {}).await.unwrap();
     assert!(back.holds() && back.identical == 3 && back.bytes == 3_001_000, "{back:?}");
 
-    // The file changed under its name: it is neither taken for the old image nor put over it.
+    // The file's content has changed. The import neither treats it as the old image nor overwrites that image.
     let other = of(photograph(path, "images/1.jpg", 500, 77), "p-1");
     write(path, "images.csv", &[format!("{head}{}{other}{}", good[0], good[2]).as_bytes()]);
     let changed = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert_eq!((changed.images.unchanged, changed.images.different, changed.issue_count), (2, 1, 1), "{changed:?}");
     let back = read_back_images(&cluster, path, LOCAL, &|_| {}).await.unwrap();
     assert_eq!((back.identical, back.different), (2, 1), "{back:?}");
-    // Without the names of its columns a file says nothing.
+    // A table without a header cannot be imported.
     write(path, "images.csv", &[good[0].as_bytes(), good[1].as_bytes()]);
     let nameless = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert!(nameless.images.new == 0 && nameless.issues[0].what == IssueKind::Unread, "{nameless:?}");

@@ -1,4 +1,4 @@
-//! Load is counted as it happened.
+//! The benchmark counts the operations that it performs.
 
 use crate::clinic::Clinic;
 use crate::transport::{Network, patient};
@@ -25,7 +25,7 @@ async fn each_kind_of_load_does_something_without_errors() {
             image_bytes: 70_000,
             ..BenchOptions::new(kind)
         };
-        // A machine may stand still for the whole of the measured time.
+        // The host may stall for the whole measurement.
         let mut runs = 0;
         let report = loop {
             let report = run(&cluster, &options).await.unwrap();

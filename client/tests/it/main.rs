@@ -1,4 +1,4 @@
-//! The client against a node of its own over real sockets and mutual TLS: retries, failover, import, load.
+//! Tests the client against a fake node over real sockets and mutual TLS: retries, failover, import, load.
 #![allow(clippy::unwrap_used, unreachable_pub)]
 
 mod clinic;

@@ -1,4 +1,4 @@
-//! A write is done once, whatever is lost, and is only called not done when that is certain.
+//! A write is applied once even if messages are lost, and is reported as not applied only when that is certain.
 
 use crate::clinic::{Clinic, Trouble};
 use crate::transport::{Network, hasty, nobody, one_round, patient};
@@ -72,7 +72,7 @@ async fn one_doubtful_try_makes_the_outcome_unknown_whatever_comes_after() {
         (1, vec![], Some(Trouble::LostAnswer)),
         (2, vec![Trouble::LostAnswer], Some(Trouble::NotDone)),
         (3, vec![Trouble::LostAnswer, Trouble::Refuse(Code::PermissionDenied)], None),
-        // The first try may have been done; its outcome is no longer kept.
+        // The first attempt may have been applied, and the node no longer remembers its outcome.
         (4, vec![Trouble::LostAnswer, Trouble::Reject(1101)], None),
     ] {
         scene.clinic.trouble(&script, otherwise);

@@ -1,5 +1,5 @@
-//! What an import must never do to a patient: put something into another person's chart, take a refusal for a consent, or call
-//! different what is different equal. Small files, each a kind of file that clinics have.
+//! An import must never put data into another person's chart, read a refusal as a consent, or report changed data as
+//! unchanged. Each test uses small files of a kind that clinics have.
 
 use crate::clinic::{Clinic, secret_id};
 use crate::transport::{Network, patient};
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use std::fs;
 use tempfile::TempDir;
 
-/// A network without anything in it.
+/// Starts a fake node without data, and returns it with a client.
 async fn empty() -> (Clinic, Cluster) {
     let (network, clinic) = (Network::new(), Clinic::default());
     let address = network.serve(1, &clinic).await;
@@ -89,7 +89,7 @@ async fn a_second_source_that_counts_from_1_too_gets_into_nobodys_chart() {
         (named("Ana Lima", "1990-05-01"), named("Ana Lima", "1985-01-31"), false),
         (named("Ana Lima", "1990-05-01"), named("Ana Souza", "1990-05-01"), false),
         (named("Ana Lima", "1990-05-01"), named("ÁNA  de Lima", "1990-05-01"), true),
-        // Nothing to tell them apart, and nothing that makes them one.
+        // No value distinguishes the two patients, and none proves that they are one person.
         (json!({}), json!({"name": [{"text": "Beltrana"}]}), false),
     ] {
         let (clinic, cluster) = empty().await;
@@ -150,7 +150,7 @@ async fn without_the_line_of_a_patient_their_number_is_not_trusted() {
     let listed = files(&[("patients", other), ("records", vec![finding("r", "1", "x")])]);
     let report = import(&cluster, &listed).await;
     assert_eq!((report.records.held_back, report.issues[0].code), (1, Some(9073)), "{report:?}");
-    // Without any patients the files go on with what was imported before.
+    // Files without patients continue the earlier import.
     let more = files(&[("records", vec![finding("r", "1", "x")])]);
     assert_eq!(import(&cluster, &more).await.records.new, 1);
     assert!(read_back(&cluster, more.path(), LOCAL, &|_| {}).await.unwrap().holds());
@@ -225,7 +225,7 @@ async fn what_is_no_consent_grants_nothing_and_no_photograph_goes_in_under_anoth
         let (report, granted) = run(vec![consent("yes", json!({})), no.clone()]).await;
         assert_eq!((granted, report.images.new), (1, images), "{no}: {report:?}");
     }
-    // Naming the earlier one does not bring it back.
+    // A row that names the earlier consent does not revive it.
     let both = || vec![consent("yes", json!({})), refused("2025-06-02", "clinical-images")];
     assert_eq!(run_naming(both(), "yes").await.0.images.new, 0);
 }
@@ -251,7 +251,7 @@ async fn a_corrected_export_is_different_and_replaces_nothing() {
     assert!(!report.nothing_changed() && !report.is_clean());
     let record = id_for_label(LabelKind::Record, "r").to_wire();
     assert!(String::from_utf8_lossy(&clinic.0.lock().unwrap().objects[&record]).contains("press\u{fffd}o"));
-    // With the birth date another one too, nobody can say that it is the same person.
+    // If the birth date differs too, nothing shows that this is the same person.
     let report = import(&cluster, &export("Conceição Lima", "1991-05-01", "pressão 12x8")).await;
     assert_eq!((report.patients.different, report.patients.held_back, report.records.held_back), (1, 1, 1));
 }
@@ -300,7 +300,7 @@ async fn records_have_the_date_of_their_file_on_the_clinics_clock() {
         assert_eq!(clinic.0.lock().unwrap().records[&id].authored_ms, *authored_ms, "{kind}.{field}");
     }
 
-    // What the first version imported under the dates that it read is there, and no other.
+    // A record that the first version imported under the date that it read counts as present, not as different.
     for (nth, (.., authored_ms)) in cases.iter().enumerate() {
         let before = match *authored_ms {
             _ if matches!(cases[nth].1, "recordedDate") => at("2025-02-03T00:00:00Z"),

@@ -1,4 +1,4 @@
-//! An authority, credentials, and a listener with mutual TLS that serves a [`Clinic`].
+//! A CA, credentials, and a listener with mutual TLS that serves a [`Clinic`].
 
 use crate::clinic::Clinic;
 use plantao_client::identity::Slug;
@@ -40,7 +40,7 @@ impl Network {
         Credentials::load(&CredentialsPaths::in_directory(&into, name), SystemTime::now()).unwrap()
     }
 
-    /// Serves `clinic` as node `id`; gives its address.
+    /// Serves `clinic` as node `id`, and returns its address.
     pub async fn serve(&self, id: u64, clinic: &Clinic) -> String {
         let credentials = self.credentials(&format!("spiffe://demo/node/{id}"), &format!("node-{id}"));
         let verifier = WebPkiClientVerifier::builder_with_provider(credentials.roots(), provider()).build().unwrap();
@@ -59,7 +59,7 @@ impl Network {
                 let (acceptor, tx) = (acceptor.clone(), tx.clone());
                 tokio::spawn(async move {
                     let Ok(mut tls) = acceptor.accept(tcp).await else { return };
-                    // A pipe in between, because it is a stream that the server of tonic takes as it is.
+                    // The bytes go through a pipe, because tonic's server accepts that stream type without a wrapper.
                     let (mut outer, inner) = tokio::io::duplex(256 << 10);
                     if tx.send(Ok(inner)).await.is_ok() {
                         let _ = tokio::io::copy_bidirectional(&mut tls, &mut outer).await;
@@ -83,7 +83,7 @@ impl Network {
         address
     }
 
-    /// A program that knows these endpoints.
+    /// Returns a client for these endpoints.
     pub fn client(&self, name: &str, endpoints: &[String], retry: RetryPolicy) -> Cluster {
         let credentials = self.credentials(&format!("spiffe://demo/unit/rede/integration/{name}"), name);
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
@@ -114,7 +114,7 @@ impl Service<http::Request<Body>> for GarbledFiles {
     }
 }
 
-/// Deadlines that a slow machine keeps.
+/// Returns deadlines that even a slow host meets.
 pub fn patient() -> RetryPolicy {
     RetryPolicy {
         attempt_timeout: Duration::from_secs(20),
@@ -123,7 +123,7 @@ pub fn patient() -> RetryPolicy {
     }
 }
 
-/// For calls that are to run out of time.
+/// Returns short deadlines, for calls that must time out.
 pub fn hasty() -> RetryPolicy {
     RetryPolicy {
         write_lifetime: Duration::from_millis(1_500),

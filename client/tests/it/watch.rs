@@ -1,4 +1,4 @@
-//! A watch goes on after lost connections, without gap or repetition.
+//! A watch resumes after lost connections, without gap or repetition.
 
 use crate::clinic::Clinic;
 use crate::transport::{Network, patient};

@@ -13,12 +13,12 @@ const NO_ANSWERS: &str = "nao perguntado,nao foi perguntado,nao questionado,nao 
                           nao respondeu,nao respondido,nao se aplica,sem informacao,sem informacoes,sem resposta,not asked";
 /// Before "não sabe", these say that only the substance is unknown.
 const AFFIRMATIONS: &str = "tem tenho teve tive possui possuo sou refere relata alergico alergica";
-/// Who may answer for the patient. They are no fillers, because "mãe não tem" says nothing of the patient.
+/// People who may answer for the patient. They are not fillers, because "mãe não tem" says nothing of the patient.
 const INFORMANTS: &str = "mae pai responsavel acompanhante familiar genitora";
-/// How words begin that speak of an allergy, and how those of the speciality do. APLV is the allergy to cow's milk.
+/// Prefixes of words about an allergy, and of words about the speciality. APLV is the allergy to cow's milk.
 const MENTIONS: [&str; 5] = ["alerg", "allerg", "anafil", "anaphyl", "aplv"];
 const SPECIALITY: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
-/// How the words of a column's title begin, or go on in a database's `TEMALERGIA`.
+/// Stems that mark an allergy title, at the start of a word or inside one, as in a database's `TEMALERGIA`.
 const IN_TITLES: [&str; 7] = ["alerg", "allerg", "anafil", "anaphyl", "hipersensib", "intoleran", "reacao"];
 
 fn is_among(words: &str, word: &str) -> bool {

@@ -29,7 +29,7 @@ pub fn column(extension: &Value) -> Option<(&str, &str)> {
     (extension["url"] == URL).then(|| (part("title"), part("value")))
 }
 
-/// Whether reception may read a column that nobody has judged. An allergy stays out of its sight, whichever column has it.
+/// Whether reception may read a column that nobody has judged. Reception never sees an allergy, in any column.
 pub fn is_plain_column(title: &str, value: &str) -> bool {
     is_administrative(title) && !may_name_allergy(title, value)
 }
@@ -75,7 +75,7 @@ pub fn further_columns(resource: &Value) -> impl Iterator<Item = (&str, &str)> {
     all.filter(|(title, _)| !REPEATED.contains(title))
 }
 
-/// What the document of a booking adds to its slot, state and service, as a text that is equal for equal details. The order of
+/// Returns a booking's details beyond its slot, state and service, as a text that is equal for equal details. The order of
 /// the columns does not count.
 pub fn booking_details(document: &[u8]) -> String {
     let resource: Value = serde_json::from_slice(document).unwrap_or_default();

@@ -4,7 +4,7 @@ use crate::spelling::key;
 use Meaning::*;
 use serde::{Deserialize, Serialize};
 
-/// What the rows of a table are.
+/// The kind of thing that each row of a table describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the names say it")]
@@ -16,7 +16,7 @@ pub enum TableKind {
     Files,
 }
 
-/// What a column holds. Several columns may be [`Self::Phone`] or [`Self::Text`].
+/// The meaning of a column. Several columns may be [`Self::Phone`] or [`Self::Text`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the names say it")]
@@ -24,7 +24,7 @@ pub enum Meaning {
     /// The row's own id. In a table of patients it is the patient's.
     Id,
     PatientId,
-    /// The patient's, except in a table of professionals.
+    /// The patient's name, or the professional's in a table of professionals.
     Name,
     SocialName,
     Cpf,
@@ -61,15 +61,15 @@ pub enum Meaning {
     Sha256,
     VisitId,
     ConsentId,
-    /// A value in it says that the booking is cancelled.
+    /// Any value in the column says that the booking is cancelled.
     Cancellation,
-    /// It is only kept, and a person has said that it is not clinical. So reception may read it.
+    /// The column is only kept, and a user has marked it as not clinical, so reception may read it.
     Administrative,
     /// The day of the patient's death, or a mark for it.
     Death,
 }
 
-/// In English and in Portuguese, in the order of the enum.
+/// Each meaning's English and Portuguese name, in the order of the enum.
 const NAMES: [(Meaning, &str, &str); 38] = [
     (Id, "id", "id"),
     (PatientId, "patient_id", "id_do_paciente"),
@@ -112,7 +112,7 @@ const NAMES: [(Meaning, &str, &str); 38] = [
 ];
 
 impl Meaning {
-    /// All, in order.
+    /// All variants, in order.
     pub const ALL: [Self; NAMES.len()] = {
         let mut all = [Id; NAMES.len()];
         let mut at = 0;
@@ -123,17 +123,17 @@ impl Meaning {
         all
     };
 
-    /// Its English name, in snake case.
+    /// Returns the English name, in snake case.
     pub const fn name(self) -> &'static str {
         NAMES[self as usize].1
     }
 
-    /// Its Portuguese name.
+    /// Returns the Portuguese name.
     pub const fn portuguese_name(self) -> &'static str {
         NAMES[self as usize].2
     }
 
-    /// By its name in either language.
+    /// Finds a meaning by its name in either language.
     pub fn named(name: &str) -> Option<Self> {
         let name = key(name).replace(' ', "_");
         Self::ALL.into_iter().find(|meaning| meaning.name() == name || meaning.portuguese_name() == name)
@@ -163,7 +163,7 @@ impl Meaning {
         }
     }
 
-    /// Whether several columns of a table can have it.
+    /// Whether several columns of a table can have this meaning.
     pub const fn is_repeatable(self) -> bool {
         matches!(
             self,
@@ -176,22 +176,22 @@ impl Meaning {
         matches!(self, PatientId | Name | Cpf | BirthDate | Practitioner | Date | Start | End | Status)
     }
 
-    /// Whether its values may be dates.
+    /// Whether a column with this meaning may hold dates.
     pub const fn is_dated(self) -> bool {
         matches!(self, BirthDate | Date | Start | End | Death)
     }
 }
 
 impl TableKind {
-    /// All, in order.
+    /// All variants, in order.
     pub const ALL: [Self; 5] = [Self::Patients, Self::Practitioners, Self::Agenda, Self::Records, Self::Files];
 
-    /// Its English name.
+    /// Returns the English name.
     pub const fn name(self) -> &'static str {
         ["patients", "practitioners", "agenda", "records", "files"][self as usize]
     }
 
-    /// Its Portuguese name.
+    /// Returns the Portuguese name.
     pub const fn portuguese_name(self) -> &'static str {
         ["pacientes", "profissionais", "agenda", "prontuarios", "arquivos"][self as usize]
     }

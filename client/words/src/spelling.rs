@@ -1,4 +1,4 @@
-//! Texts without what differs between two ways of writing them.
+//! Normalises texts, so that two spellings of one text compare equal.
 
 /// One trimmed line of at most `chars_max` characters. Tabs and line breaks become one blank. Other controls, direction marks and
 /// characters without a width are dropped.
@@ -27,7 +27,7 @@ fn is_invisible(c: char) -> bool {
         || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}')
 }
 
-/// What two spellings of one text have in common: its words of letters and digits, in lower case and without accents, with one
+/// Returns a text's comparison key: its words of letters and digits, in lower case and without accents, with one
 /// blank between them.
 pub fn key(text: &str) -> String {
     let mut key = String::with_capacity(text.len());
@@ -50,13 +50,13 @@ pub fn key(text: &str) -> String {
     key
 }
 
-/// Whether a text has only symbols, as "✓" and "?" do. A line that strikes out an empty field is none.
+/// Whether a text has only symbols, as "✓" and "?" do. A dash that strikes out an empty field is not a symbol.
 pub fn is_symbol(text: &str) -> bool {
     !text.contains(char::is_alphanumeric)
         && text.contains(|c: char| !c.is_whitespace() && !is_invisible(c) && !"-–—_/:".contains(c))
 }
 
-/// As [`key`], but symbols stay what they are.
+/// Like [`key`], but keeps a text of symbols.
 pub fn key_or_symbol(text: &str) -> String {
     if is_symbol(text) { text.trim().to_owned() } else { key(text) }
 }

@@ -1,15 +1,15 @@
-//! What the title of a column means. The words are in `titles.txt`.
+//! Looks up the meaning of a column's title. The words are in `titles.txt`.
 
 use crate::spelling::key;
 use crate::{Meaning, TableKind};
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-/// No title is longer, and a longer text is not worth a look.
+/// No title is longer, so a longer text is not looked up.
 const TITLE_BYTES_MAX: usize = 120;
 /// Words that do not change what a title means: articles, and hints on how to fill the column in.
 const NOISE: &str = "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
-/// What a title calls a patient.
+/// The words for a patient in a title.
 pub const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
 
 /// Parts of a registration that have no meaning of their own.
@@ -19,7 +19,7 @@ const ADMINISTRATIVE: &str = "numero, complemento, bairro, cidade, municipio, es
 /// Puts a bare "Nome", which may be anybody's, behind every title that names the patient.
 const PERSON_RANK: usize = 10_000;
 
-/// What a title says about its column.
+/// The meaning that a title gives its column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
 pub struct Sense {
@@ -29,7 +29,7 @@ pub struct Sense {
     pub rank: usize,
 }
 
-/// What tells columns of one meaning apart.
+/// Distinguishes columns that have the same meaning.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum Detail {
@@ -45,9 +45,9 @@ pub enum Detail {
     /// The day of the end, beside a column with its time.
     Day,
     AllDay,
-    /// A yes means that the row was taken back.
+    /// A yes means that the row was deleted.
     Deleted,
-    /// Anything but 1 means that the row was taken back.
+    /// Anything but 1 means that the row was deleted.
     Active,
     /// A text that needs its title, such as "Conduta".
     Labelled,
@@ -164,13 +164,13 @@ fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<Sense> {
     as_written(title).or_else(|| as_written(&without_camel_case(title))).or_else(numbered)
 }
 
-/// What the title means in a table of this kind.
+/// Returns the title's meaning in a table of this kind.
 pub fn sense(title: &str, kind: TableKind) -> Option<Sense> {
     let found = find(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| Meaning::of(kind).contains(&sense.meaning))
 }
 
-/// What the title means in an address book, if it means nothing in other tables of patients.
+/// Returns the title's meaning in an address book, if it means nothing in other tables of patients.
 pub fn sense_in_contacts(title: &str) -> Option<Sense> {
     find(title, &|section| section == "contacts")
 }

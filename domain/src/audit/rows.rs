@@ -82,7 +82,7 @@ pub(super) fn audit_by_day_key(unit: UnitId, start: ClusterTime, place: AuditPos
     )
 }
 
-/// Where a page of the trail begins.
+/// Where a page of the audit trail begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AuditFrom {
     /// At the first entry of this log index or a later one.
@@ -171,7 +171,7 @@ pub(super) fn run_with(view: &dyn View, wanted: AuditPosition) -> Result<Vec<Pos
     Err(ViewFault::Row { prefix: prefix::AUDIT.byte() })
 }
 
-/// The trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.
+/// Returns the audit trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.
 pub fn audit(
     view: &dyn View,
     from: AuditFrom,
@@ -188,7 +188,7 @@ pub fn audit(
     entries_from(view, first, index_end, limit)
 }
 
-/// The last entries of the trail, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns the last audit entries, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn audit_newest(
     view: &dyn View,
     before: Option<AuditPosition>,
@@ -226,7 +226,7 @@ pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPosi
     }))
 }
 
-/// The trail from a sequence on, at most `limit` entries (and [`PAGE_ROWS_MAX`]).
+/// Returns the audit trail from a sequence on, at most `limit` entries (and [`PAGE_ROWS_MAX`]).
 pub fn audit_from_sequence(
     view: &dyn View,
     sequence: u64,

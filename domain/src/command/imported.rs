@@ -16,13 +16,13 @@ impl Command {
         }
     }
 
-    /// Wraps the command in an import, in the role `deed`.
+    /// Wraps the command in an import, with this import action.
     #[must_use]
     pub fn for_import(self, import: ImportId, deed: ImportAction) -> Self {
         Self::Import { import, deed, command: Box::new(self) }
     }
 
-    /// Returns the objects that the import marks, or none if an import may not wrap the command in the role `deed`.
+    /// Returns the objects that the import marks, or none if an import may not wrap the command with this import action.
     pub(super) fn targets(&self, deed: ImportAction) -> Vec<Target> {
         let (description, targets) = self.describe();
         if description.deeds.contains(&deed) { targets } else { Vec::new() }

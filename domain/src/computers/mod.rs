@@ -1,9 +1,9 @@
 //! The clinic's other computers, and the restic repository of each (docs/decisions/storage.md).
 //!
 //! ```text
-//! StoreFile ─► only in this unit ─► NoteCopied: it and all files before it are at two sites ─► protected
-//!     │               └► NoteLost ─► nothing is protected ─► AllowPruning, and restic replaces every index file
-//!     └► DeleteFile, in an allowed hour ─► deleted ─► RestoreDeleted, or after 30 days ExpireFiles
+//! stored    ─► only in this unit ─► NoteBackupCopied: it and all files before it are at two sites ─► protected
+//!     │               └► NoteBackupLost ─► nothing is protected ─► AllowPruning, and restic replaces every index file
+//!     └► DeleteBackupFile, in an allowed hour ─► deleted ─► RestoreDeleted, or after 30 days ExpireBackupFiles
 //! ```
 //! Only a [complete](snapshots) snapshot counts as protected.
 //! A large file is stored as a committed upload without an image, so `images` maintains its copies but never lists it. The rules

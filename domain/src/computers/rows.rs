@@ -3,10 +3,10 @@
 //! ```text
 //! b8 name                                             ComputerRow
 //! b9 computer[16] | kind u8 | name[32]                FileRow
-//! ba computer[16] | number u64                        Arrival, for each file with chunks
+//! ba computer[16] | number u64                        FileArrival, for each file with chunks
 //! bb computer[16] | deleted at[8] | number u64        FileName
 //! bc computer[16] | kind u8 | number u64              ClusterTime of arrival, for each file in use but a pack
-//! bd computer[16]                                     Copied
+//! bd computer[16]                                     CopyProgress
 //! be node u64                                         ServerRow
 //! ```
 

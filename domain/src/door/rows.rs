@@ -1,10 +1,10 @@
 //! Rows of the gateway. No row names a patient.
 //!
 //! ```text
-//! d8                                   Door
+//! d8                                   GatewayConfig
 //! d9 digest[32]                        Browser
-//! db day i64, digest[32], actor[16]?   Visit
-//! dc digest[32]                        Device (`devices`)
+//! db day i64, digest[32], actor[16]?   GatewayUse
+//! dc digest[32]                        ClinicDevice (`devices`)
 //! ```
 
 use crate::id::{ActorId, NodeId};
@@ -19,7 +19,7 @@ use minicbor::{Decode, Encode};
 
 /// Allows 20 browsers for each of 50 units.
 pub const BROWSERS_MAX: usize = 1_000;
-/// Holds about a year of outages of a unit with a dozen people. The oldest day's visits are deleted first.
+/// Holds about a year of outages of a unit with a dozen people. The oldest day's uses are deleted first.
 pub const VISITS_MAX: usize = 5_000;
 /// Enough for the staff of a large unit who share one reception computer.
 pub(super) const PEOPLE_OF_BROWSER_MAX: usize = 64;
@@ -186,7 +186,7 @@ pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::BROWSER, &[])), Order::Ascending, BROWSERS_MAX)
 }
 
-/// Returns all stored visits, oldest day first.
+/// Returns all stored uses of the gateway, oldest day first.
 pub fn visits(view: &dyn View) -> Result<Vec<GatewayUse>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::DOOR_VISIT, &[])), Order::Ascending, VISITS_MAX)
 }

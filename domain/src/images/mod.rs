@@ -2,7 +2,7 @@
 //! metadata that does: intents, manifests, receipts, commits, and the tombstones without which no chunk is deleted. Nodes split,
 //! encrypt, transfer and place the chunks; this module only decides which copies count.
 //!
-//! Documents are stored like images, so "image" means both wherever only the bytes matter. `shelf` has the differences.
+//! Documents are stored like images, so "image" means both wherever only the bytes matter. `category` has the differences.
 //!
 //! ```text
 //! OpenUpload ─► PutManifestPart ─► PutReceipts ─► CommitUpload ─► the image is there      RePlace, PutReceipts go on

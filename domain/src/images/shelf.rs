@@ -1,6 +1,6 @@
 //! The three kinds of stored files, and all that differs between them.
 //!
-//! | shelf | encrypted with the key of | consent | taken out of use by |
+//! | category | encrypted with the key of | consent | taken out of use by |
 //! |---|---|---|---|
 //! | images | the patient | needed, except in an import | withdrawal with a reason |
 //! | documents | the patient | a signed consent form may name one | withdrawal with a reason |
@@ -38,7 +38,7 @@ impl FileCategory {
         }
     }
 
-    /// Returns the module that stands for this shelf in the table of rights and in the audit trail.
+    /// Returns the module that stands for this category in the table of rights and in the audit trail.
     pub const fn module(self) -> Module {
         match self {
             Self::Images => Module::Images,
@@ -47,7 +47,7 @@ impl FileCategory {
         }
     }
 
-    /// Returns the audit trail's object for a file on this shelf.
+    /// Returns the audit trail's object for a file of this category.
     pub const fn object(self, id: ImageId) -> Object {
         match self {
             Self::Images => Object::Image(id),

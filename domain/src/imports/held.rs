@@ -7,7 +7,7 @@
 //!           └► Approved    a clinician says yes; the content becomes a record under the item's id
 //!
 //! c6 patient[16] | item[16]                            HeldRow
-//! c7 shelf u8 | source | 00 | item[16] | patient[16]   ImportId: the items that still wait
+//! c7 list u8 |  source | 00 | item[16] | patient[16]   ImportId: the items that still wait
 //! ```
 //! An item whose patient is in doubt has no content, because the content may be another person's.
 

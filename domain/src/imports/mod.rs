@@ -3,7 +3,7 @@
 //! ```text
 //! NoteImport ─► Import { Write | Retract, command } … ─► NoteImport, finished
 //!                   └ the command's own rule, and in the same entry: the object's mark, an item of the import
-//! BeginUndo ─► for each item, newest first: `Undo::fate` ─► Import { Undo, command } ─► the mark goes back, the item goes
+//! BeginUndo ─► for each item, newest first: `UndoPlanner::plan` ─► Import { Undo, command } ─► the mark goes back, the item goes
 //! ```
 //! A *mark* says which import last wrote an object, and which version it wrote. Any later version is the staff's work, so no
 //! other rule needs to know about imports. An id is *superseded* when its object was retracted, or created and then undone. The

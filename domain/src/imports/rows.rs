@@ -8,7 +8,7 @@
 //! c4 name                                     StoredSource
 //! c5 label[16] | patient[16]                  ImportId: the import that led the label to this registration
 //! ```
-//! `held` and `memory` have the rows from `c6` on.
+//! `held` and `source_state` have the rows from `c6` on.
 
 use crate::agenda::BlockTime;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};

@@ -2,7 +2,7 @@
 //! automatic changes. Raft alone elects the leader; these rows cannot elect or depose one.
 //!
 //! ```text
-//! operator, leader task:  BeginHandover { to, reason } ─► row of the handover, until the next leader speaks
+//! operator, leader task:  BeginHandover { to, reason } ─► row of the handover, until the next leader reports
 //! new leader:             NoteLeadership { term, … }   ─► row of the term, with reason and author of the handover
 //! operator:               SetLead { change }           ─► one row: preferred, pause, maintenance, schedule, drained
 //! ```

@@ -1,10 +1,10 @@
-//! The desired membership, as operators decided it: each node's standing, and replacements. No rule here knows Raft's membership.
+//! The desired membership, as operators decided it: each node's role, and replacements. No rule here knows Raft's membership.
 //! The leader reconciles Raft's membership with these rows one step at a time, and a new leader continues where the last one
 //! stopped.
 //!
 //! ```text
-//! ChangeMembers ─► standings, version + 1 ─► leader: one step at a time
-//! PlanReplacement ─► token ─► RedeemJoinToken ─► learner that replaces ─► caught up: SucceedMember ─► standings
+//! ChangeMembers ─► roles, version + 1 ─► leader: one step at a time
+//! PlanReplacement ─► token ─► RedeemJoinToken ─► learner that replaces ─► caught up: SucceedMember ─► roles
 //! leaving ─► other nodes have its files: ReleaseMember ─► removed
 //! ```
 //! Only logs of 0.4.0 and earlier hold `StageLayout`, and a `ChangeMembers` that applies what was staged.
@@ -293,7 +293,7 @@ fn set_desired_role(
     put_desired_role(context, change.node, row, changes)
 }
 
-/// Writes the standing. If the node is removed, also retires its chunk directory.
+/// Writes the role. If the node is removed, also retires its chunk directory.
 fn put_desired_role(
     context: &RuleContext<'_>,
     node: NodeId,
@@ -309,7 +309,7 @@ fn put_desired_role(
     Ok(())
 }
 
-/// Returns the staged changes that would still change a standing.
+/// Returns the staged changes that would still change a role.
 fn kept(staged: &[MemberChange], now: &DesiredRoles) -> Vec<MemberChange> {
     let changes = |change: &&MemberChange| {
         now.get(&change.node).is_some_and(|is| *is != DesiredRole::Removed && *is != change.to)

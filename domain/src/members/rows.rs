@@ -1,7 +1,7 @@
 //! Rows of the cluster itself, its nodes, the desired membership, and the nodes' chunk directories.
 //!
 //! ```text
-//! 10                                  ClusterRow           19 node u64                         StandingRow
+//! 10                                  ClusterRow           19 node u64                         DesiredRoleRow
 //! 14 node u64                         NodeRow              1a                                  LayoutRow
 //! 15 token[32]                        JoinTokenRow         81, 82                              see `stores`
 //! ```
@@ -152,7 +152,7 @@ pub enum DesiredRole {
     Leaving,
 }
 
-/// A new standing for one node.
+/// A new role for one node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct MemberChange {
     #[n(0)]
@@ -161,7 +161,7 @@ pub struct MemberChange {
     pub to: DesiredRole,
 }
 
-/// The latest decision on a node's standing after it joined.
+/// The latest decision on a node's role after it joined.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DesiredRoleRow {
     #[n(0)]
@@ -190,10 +190,10 @@ pub struct Replacement {
     pub reason: String,
 }
 
-/// The version of all standings, and the staged changes.
+/// The version of all desired roles, and the staged changes.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Encode, Decode)]
 pub struct LayoutRow {
-    /// Grows whenever a standing or the staged changes change.
+    /// Grows whenever a role or the staged changes change.
     #[n(0)]
     pub version: u32,
     /// Sorted by node, with at most one change for each. Changes that would have no effect are left out.
@@ -257,12 +257,12 @@ pub fn desired_role_key(node: NodeId) -> Vec<u8> {
     key(prefix::STANDING, &[&node.0.to_be_bytes()])
 }
 
-/// Returns the latest decision on a node's standing. `None` means that the node keeps the role with which it joined.
+/// Returns the latest decision on a node's role. `None` means that the node keeps the role with which it joined.
 pub fn desired_role(view: &dyn View, node: NodeId) -> Result<Option<DesiredRoleRow>, ViewFault> {
     read(view, &desired_role_key(node))
 }
 
-/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided standings, in node id order.
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided roles, in node id order.
 pub fn desired_roles(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, DesiredRoleRow)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::STANDING, &[]));
     let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;

@@ -1,4 +1,4 @@
-//! Computes every node's desired standing from the rows, and previews membership changes.
+//! Computes every node's desired role from the rows, and previews membership changes.
 
 use super::rows::{self, DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, NODES_MAX, NodeRow};
 use crate::id::NodeId;
@@ -11,10 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A cluster with fewer voters cannot survive the loss of any voter.
 pub const VOTERS_SAFE_MIN: usize = 3;
 
-/// The desired standing of every node that ever joined.
+/// The desired role of every node that ever joined.
 pub type DesiredRoles = BTreeMap<NodeId, DesiredRole>;
 
-/// Returns the desired standing of every node that ever joined: the latest decision, or else the role that the node requested and
+/// Returns the desired role of every node that ever joined: the latest decision, or else the role that the node requested and
 /// its token allowed. Nodes that a quorum recovery dropped count as removed.
 ///
 /// # Errors
@@ -52,7 +52,7 @@ pub fn units(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
     Ok(keyed.filter(|id| standings.get(id) != Some(&DesiredRole::Removed)).collect())
 }
 
-/// Returns the standing that a departing member gets first. Binaries below level 8 do not know `Leaving`.
+/// Returns the role that a departing member gets first. Binaries below level 8 do not know `Leaving`.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -96,7 +96,7 @@ pub fn voters(standings: &DesiredRoles) -> usize {
     standings.values().filter(|standing| **standing == DesiredRole::Voter).count()
 }
 
-/// Returns `standings` with `changes` applied.
+/// Returns these roles with `changes` applied.
 ///
 /// # Errors
 /// A change names an unknown or removed node.

@@ -107,7 +107,7 @@ pub fn affected(view: &dyn View, scope: &Scope) -> Result<BTreeSet<PatientId>, V
     Ok(people)
 }
 
-/// Whether an entry of the trail after the sequence `seen` may have changed what [`affected`] finds.
+/// Whether an audit entry after the sequence `seen` may have changed what [`affected`] finds.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -95,7 +95,7 @@ pub enum Decision {
     NoNotice,
     #[n(5)]
     Closed,
-    /// The authority has received the declaration that the patients were notified. A closed file accepts this too. Level 6.
+    /// The ANPD has received the declaration that the patients were notified. A closed file accepts this too. Level 6.
     #[n(6)]
     DeclarationSent,
 }
@@ -161,7 +161,7 @@ impl IncidentRow {
         self.decisions.iter().find(|(one, _)| *one == decision).map(|(_, at)| *at)
     }
 
-    /// Returns the time of the first notice to the authority, complete or partial.
+    /// Returns the time of the first notice to the ANPD, complete or partial.
     #[must_use]
     pub fn authority_told_at(&self) -> Option<ClusterTime> {
         self.decided(Decision::AuthorityTold).or(self.decided(Decision::AuthorityToldInPart))
@@ -174,7 +174,7 @@ impl IncidentRow {
         self.decided(Decision::NoNotice).is_some() && !has_told
     }
 
-    /// Whether the authority or the patients must still be notified.
+    /// Whether the ANPD or the patients must still be notified.
     #[must_use]
     pub fn owes_notices(&self) -> bool {
         !self.is_without_notice() && self.authority_told_at().and(self.decided(Decision::PatientsTold)).is_none()
@@ -186,7 +186,7 @@ impl IncidentRow {
         self.decided(Decision::AuthorityToldInPart).filter(|_| self.decided(Decision::SupplementSent).is_none())
     }
 
-    /// Whether the patients were notified, and the authority has not yet received the declaration of that.
+    /// Whether the patients were notified, and the ANPD has not yet received the declaration of that.
     #[must_use]
     pub fn lacks_declaration(&self) -> bool {
         self.decided(Decision::PatientsTold).is_some() && self.decided(Decision::DeclarationSent).is_none()
@@ -232,7 +232,7 @@ impl IncidentRow {
         Ok(())
     }
 
-    /// Reopens the duties because the notices sent so far miss patients. Those must be notified, and the authority needs a
+    /// Reopens the duties because the notices sent so far miss patients. Those must be notified, and the ANPD needs a
     /// supplement.
     fn reopen_notices(&mut self) {
         self.decisions.retain(|(decision, _)| {

@@ -3,17 +3,17 @@
 //! ```text
 //! copies      OpenCopy ─► NoteExported, by the named clinician ─► EndCopy
 //! alerts      the leader's NoteUse ─► ReviewAlert, or OpenIncident
-//! incidents   OpenIncident ─► AddEntry … ─► AddEntry(Closed)          affected: the patients of a scope
+//! incidents   OpenIncident ─► AddIncidentEntry … ─► (Closed)          affected: the patients of a scope
 //! reviews     SignReview records everybody who has access
-//! residency   SetBasis for a country ─► a node joins, DeclareCountry
+//! residency   SetTransferBasis for a country ─► a node joins, DeclareCountry
 //! ```
 //! Nothing here is ever deleted. Deadlines need a calendar, so nodes compute them.
 //!
 //! ```text
-//! a8 kind u8 | number u32            CopyRow, AlertRow, IncidentRow or ReviewRow
-//! a9 incident u32 | entry u32        EntryRow            aa review u32 | place u32     Grantee
+//! a8 kind u8 | number u32            CopyRequestRow, AlertRow, IncidentRow or ReviewRow
+//! a9 incident u32 | entry u32        IncidentEntryRow    aa review u32 | place u32     Grantee
 //! ab kind u8 | actor[16] | time[8]   mark of an alert    ac program[16] | day u32      u32: charts in its busiest hour
-//! ad 0, 1, 2                         Settings, the sealed statement, Watch
+//! ad 0, 1, 2                         PrivacySettings, the encrypted statement, AlertScan
 //! ae holder                          Residence
 //! ```
 

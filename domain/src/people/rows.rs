@@ -1,7 +1,7 @@
 //! Rows of people. A person's id is a keyed digest of the login, so no key names anybody.
 //!
 //! ```text
-//! a0 person[16]                PersonRow          a2 actor[16]       sealed name of an asserted person
+//! a0 person[16]                PersonRow          a2 actor[16]       encrypted name of an asserted person
 //! a1 time[8] | actor[16]       EmergencyRow       a3 day[8]          u32: failed sign-ins
 //! ```
 
@@ -19,7 +19,7 @@ pub(super) const PEOPLE_MAX: usize = 20_000;
 const DAY_MS: i64 = 86_400_000;
 const REVIEW_EVERY_MS: i64 = 91 * DAY_MS;
 
-/// A person. The row stays after they leave, so that the trail keeps their name.
+/// A person. The row stays after they leave, so that the audit trail keeps their name.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PersonRow {
     /// The person's id in the audit trail.

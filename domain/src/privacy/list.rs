@@ -23,10 +23,10 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// One log entry loads at most this many lines of an erasure list.
+/// One log entry loads at most this many entries of an erasure list.
 pub const LISTED_MAX: usize = 100;
 
-/// One line of an erasure list.
+/// One entry of an erasure list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ErasureListEntry {
     /// The key that was destroyed.
@@ -61,7 +61,7 @@ pub fn holders(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<V
         .collect())
 }
 
-/// The patients of these lines who are not erased yet.
+/// The patients of these list entries who are not erased yet.
 pub(super) fn not_yet_erased(view: &dyn View, lines: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
     let mut chosen = Vec::new();
     for (patient, key) in lines.iter().filter_map(|line| Some((line.patient?, line.key))) {
@@ -74,7 +74,7 @@ pub(super) fn not_yet_erased(view: &dyn View, lines: &[ErasureListEntry]) -> Res
     Ok(chosen)
 }
 
-/// The patients of these lines who are neither erased nor hidden by a doubted erasure.
+/// The patients of these list entries who are neither erased nor hidden by a doubted erasure.
 pub(super) fn visible(view: &dyn View, lines: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
     let mut chosen = Vec::new();
     for one in not_yet_erased(view, lines)? {
@@ -113,7 +113,8 @@ pub fn is_changed_since(view: &dyn View, line: &ErasureListEntry) -> Result<bool
 }
 
 /// The officer loads a part of an erasure list. Two people have already decided a list that the cluster signed, so its patients
-/// are erased at once. The node sends the lines for which [`is_changed_since`] holds as unverified. The outcome's version is the
+/// are erased at once. The node sends the entries for which [`is_changed_since`] holds as unverified. The outcome's version is
+/// the
 /// number of the erasure that this command opens, or 0.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LoadList {

@@ -5,7 +5,8 @@
 //!    ├─ it was so already ─► NoteDelivery ────────────────────► result: confirmed
 //!    └─ refused ───────────► NoteDelivery ─► pending item ─► Resolve ─► result: resolved or discarded
 //! ```
-//! A request with a result is never delivered again. Results stay for good, like the trail, so an old outbox can be imported at
+//! A request with a result is never delivered again. Results stay for good, like the audit trail, so an old outbox can be
+//! imported at
 //! any time. The outbox itself belongs to one node, and no rule sees it (docs/decisions/replication.md).
 
 mod action;

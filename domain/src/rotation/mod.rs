@@ -1,7 +1,7 @@
 //! Replaces the root key, the epoch and the recovery key of a running cluster (docs/decisions/security.md).
 //!
 //! ```text
-//! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the recovery key or the CA drive is lost
+//! Propose ─► the new key is typed  ─► Confirm: a manager ─► a wait, if the recovery key or the CA drive is lost
 //!    └──────────────── Cancel ─────────────────┘              │
 //!                                                           Switch ─► Rewrap … ─► the former epoch is gone ─► purge
 //! ```

@@ -34,7 +34,7 @@ pub enum Cause {
     /// The CA drive is lost.
     #[n(2)]
     StickLost,
-    /// Only the recovery key needs replacing, for example because its paper is worn. Authenticators and accounts stay valid.
+    /// Only the recovery key needs replacing, for example because its printout is worn. Authenticators and accounts stay valid.
     #[n(3)]
     NotExposed,
 }

@@ -18,7 +18,7 @@ use std::fmt::Write;
 const LOGS: u64 = 16;
 const ENTRIES: usize = 2_000;
 
-/// SplitMix64: the same numbers on every machine.
+/// SplitMix64: the same numbers on every platform.
 struct SeededRng(u64);
 
 impl SeededRng {

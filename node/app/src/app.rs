@@ -3,7 +3,7 @@
 //! ```text
 //! start: lock ─► identity ─► storage slot ─► certificates ─► ports ─► log, snapshots, state ─► Raft ─► keys ─► journal
 //!        ─► requests ─► outbox ─► chunks ─► services ─► tasks
-//! stop:  not ready ─► no new requests ─► lead handed over ─► archive ─► Raft ─► checkpoint ─► lock
+//! stop:  not ready ─► no new requests ─► leadership transfer ─► archive ─► Raft ─► checkpoint ─► lock
 //! ```
 //! Ports are bound before any slow step, so that a wrong address is reported at once. Certificates are loaded first, because a
 //! port is useless without an identity. Any failure aborts the start with a message that says what happened, why, and what to do.
@@ -199,7 +199,8 @@ impl App {
             ),
         });
         requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
-        // Before any call is served, so that no desk misses what it entered. If this fails, the delivery tries again and says why.
+        // Before any call is served, so that no reception client misses what it entered. If this fails, the delivery tries again
+        // and says why.
         if !core.keyring.is_sealed() {
             let _ = requests.load_outbox().await;
         }

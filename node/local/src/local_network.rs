@@ -104,7 +104,7 @@ pub struct LocalNetwork {
     nodes: Vec<Node>,
     /// The position of the only node that can be called, if the others are behind NAT.
     hub: Option<usize>,
-    /// Set once connections between nodes pass through relays.
+    /// Set once connections between nodes pass through proxies.
     links: Option<Arc<Links>>,
     /// The position of the last node whose process exited unexpectedly.
     last_fall: tokio::sync::watch::Sender<usize>,

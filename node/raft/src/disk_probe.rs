@@ -33,7 +33,7 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
         let mut logged = None;
         loop {
             sleep(LOOK_EVERY).await;
-            // `disk_space` logs a full disk.
+            // `disk_space_monitor` logs a full disk.
             let fault = consensus.disk_fault(consensus.node()).filter(|fault| *fault != DiskFault::Full);
             match fault {
                 _ if fault == logged => {}

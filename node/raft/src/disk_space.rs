@@ -1,4 +1,4 @@
-//! Measures the free space on the data disk for as long as the node runs. `consensus::disk_space` acts on the result.
+//! Measures the free space on the data disk for as long as the node runs. `consensus::disk` acts on the result.
 
 use crate::consensus::{DiskSpace, DiskSpaceTable};
 use rustix::fs::StatVfs;

@@ -1,7 +1,7 @@
 //! Replication: Raft, and the mutual TLS that it runs over.
 //!
 //! ```text
-//! peer (calls of other nodes), disk_probe, disk_space ─► consensus (openraft) ─► transport ─► refusal
+//! peer (calls of other nodes), disk_probe, disk_space_monitor ─► consensus (openraft) ─► transport
 //! ```
 //! Entries are encrypted bytes here. Nothing in this crate checks a caller's rights or decrypts content.
 

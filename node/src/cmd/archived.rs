@@ -18,7 +18,7 @@ use tokio::runtime::Handle;
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 
-/// Which archives, which time.
+/// The flags that select the archives and the time to read.
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct ArchiveArguments {
     #[arg(long, value_name = "DIR", help = "help-server-archived-archive-from")]

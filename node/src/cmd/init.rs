@@ -31,7 +31,7 @@ use tokio::time::Instant;
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(30);
 const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cluster holds the root key";
 
-/// Makes the first node of a new network.
+/// Makes the first node of a new cluster.
 #[derive(Debug, clap::Args)]
 pub struct Init {
     #[command(flatten)]

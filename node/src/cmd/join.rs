@@ -165,7 +165,7 @@ fn find_token(text: &str) -> anyhow::Result<&str> {
 
 /// The inputs of a join, besides the configuration.
 pub struct Ticket {
-    /// A certificate `spiffe://<network>/node/new/<name>`.
+    /// A certificate `spiffe://<cluster>/node/new/<name>`.
     pub paths: CredentialsPaths,
     /// Peer listener of any member, `host:port`.
     pub peer: String,

@@ -39,7 +39,7 @@ pub use program::main;
 use plantao_node_app::config::{self, Config, Sources};
 use std::path::PathBuf;
 
-/// Which configuration.
+/// The flags that select the configuration.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ConfigArguments {
     #[arg(

@@ -16,7 +16,7 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(5);
 /// A node's metrics are some ten kilobytes.
 const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 
-/// Asks the metrics listener of the node on this machine.
+/// Asks the metrics listener of the node on this server.
 #[derive(Debug, clap::Args)]
 pub struct Probe {
     #[command(flatten)]

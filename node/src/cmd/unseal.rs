@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 /// A recovery key is a single line, so a larger file is not one.
 const PHRASE_BYTES_MAX: u64 = 4096;
 
-/// Makes a stopped unit's root slot from the paper passphrase.
+/// Makes a stopped unit's root slot from the recovery key.
 #[derive(Debug, clap::Args)]
 #[command(after_help = super::examples::UNSEAL)]
 pub struct Unseal {

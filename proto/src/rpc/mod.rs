@@ -8,7 +8,7 @@
 //! server   path ─► Router ─► tonic, once ─► Decoded ─► the service's trait ─► Outgoing ─► tonic, once
 //! ```
 //! A message is still read inside tonic's decoder, by [`crate::strict`], and written straight into tonic's buffer. So the bytes,
-//! the limits and the refusals are those of the generated code, which other programs go on using.
+//! the limits and the refusals are those of the generated code, which other programs still use.
 //!
 //! A response that cannot be decoded fails its attempt, so the client treats the outcome of a write as unknown. Clients of
 //! streams, of Raft, of chunks, of the peers' archive and of the installation use the generated code. This module is not a stable

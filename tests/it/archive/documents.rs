@@ -20,14 +20,14 @@ fn pdf(seed: u8, bytes: usize) -> Bytes {
 }
 
 impl Clinic {
-    /// Builds a command line with the certificate of the clinic's software. The desk's own certificate is an operator's, which
+    /// Builds a command line with the certificate of the clinic's software. The default certificate is an operator's, which
     /// cannot read documents.
     fn as_software(&self, words: &str) -> String {
         let ((certificate, key), node) = (self.world.network.credentials(SOFTWARE), self.world.network.node("centro"));
         format!("plantao --cert {} --key {} --endpoint {} {words}", certificate.display(), key.display(), node.public())
     }
 
-    /// Stores a file from the desk's directory, and returns the document's id.
+    /// Stores a file from the operator's directory, and returns the document's id.
     fn put(&self, name: &str, content: &[u8], flags: &str) -> Id {
         fs::write(self.path(name), content).unwrap();
         let stored = self.json(0, &self.as_software(&format!("file put {name} {flags}")));

@@ -102,7 +102,7 @@ impl Clinic {
         told(&self.output(code, &format!("{command} -o json")))
     }
 
-    /// Returns the command that restores into a directory of the desk.
+    /// Returns the command that restores into the operator's working directory.
     pub(crate) fn restore(&self, into: &str, flags: &str) -> String {
         let data = self.path(into);
         format!(

@@ -16,7 +16,7 @@ const PROGRAMS: &str = "PLANTAO_MODEL_PROGRAMS";
 const STEPS: usize = 24;
 const DISKS: usize = 3;
 const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
-/// The machine that reads disks. It belongs to no cluster.
+/// The server that reads disks. It belongs to no cluster.
 const LAPTOP: &str = "laptop";
 
 /// The clinic's real cluster, or a rehearsal on a spare server.
@@ -72,7 +72,7 @@ impl Timeline {
 struct Network {
     /// The cluster's index in `Life::histories`.
     history: usize,
-    /// Machines by the names of their nodes.
+    /// Servers by the names of their nodes.
     machines: BTreeMap<&'static str, String>,
     /// The time since which the off-site server, which is never replaced, has been archiving.
     off_site_since: Option<i64>,

@@ -1,4 +1,4 @@
-//! A node is rolled back to an old copy of its directory, or runs on two servers. The other nodes detect it, no acknowledged
+//! A node is rolled back to an earlier state of its directory, or runs on two servers. The other nodes detect it, no acknowledged
 //! write is lost silently, and no healthy node exits.
 
 use crate::clinic::secrecy::copy;

@@ -52,7 +52,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
             let bad: Vec<_> =
                 found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(named).collect();
             // The test machine's disk may be full or in memory, which is not the cluster's fault. Without root, a test's nodes
-            // stay dumpable for the test's relays.
+            // stay dumpable for the test's proxies.
             let is_excused = |one: &str| {
                 ["D02", "D03", "D05"].iter().any(|id| one.starts_with(id))
                     || one.starts_with("D23 dumps") && !rustix::process::geteuid().is_root()

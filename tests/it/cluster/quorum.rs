@@ -95,7 +95,7 @@ impl Desk {
         let path = format!("{}:/usr/bin:/bin", self.directory.join("bin").display());
         let mut shell = Command::new("/bin/sh");
         shell.env_clear().env("PATH", path).args(["-c", command]).current_dir(&self.directory);
-        // The tests at this desk read the daemon in English, and the CLI in Portuguese.
+        // The tests at this terminal read the daemon in English, and the CLI in Portuguese.
         shell.env("PLANTAO_LANG", if command.contains("plantaod ") { "en" } else { "pt-br" });
         // Set these only for the CLI, because the daemon would read them as configuration.
         if command.starts_with("plantao ") {

@@ -15,7 +15,7 @@ fn set_up(site: &mut Site, machine: &str, flags: &str) {
     install(site, machine, &format!("plantaod setup --network clinica --name centro --host {host} {flags}"));
 }
 
-/// Returns the command with which `machine` asks to join as `name`. Its files are beside the machines.
+/// Returns the command with which `machine` asks to join as `name`. Its files are beside the servers.
 fn request(site: &mut Site, machine: &str, name: &str, flags: &str) -> String {
     format!(
         "plantaod join --request ../{machine}.request --name {name} --host {} --ca {CA} {flags}",

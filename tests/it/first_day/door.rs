@@ -33,7 +33,7 @@ impl Clinic {
         Self::with_locks(life_seconds, &[])
     }
 
-    /// Creates the machines and the ACME CA, with nothing installed.
+    /// Creates the servers and the ACME CA, with nothing installed.
     fn empty(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;

@@ -1,4 +1,4 @@
-//! A small internet of network namespaces. Each machine has a public address, or stands behind a NAT of its own.
+//! A small internet of network namespaces. Each server has a public address, or stands behind a NAT of its own.
 //!
 //! ```text
 //! centro  192.168.0.10 ── router: masquerades with random ports ──┐
@@ -15,10 +15,10 @@ use std::time::Duration;
 /// Most routers hand out the same few addresses, so all units have this one.
 pub(crate) const PRIVATE: &str = "192.168.0.10";
 
-/// The address prefix of a machine that has only IPv6.
+/// The address prefix of a server that has only IPv6.
 pub(crate) const IPV6: &str = "2001:db8::";
 
-/// The address prefix of a machine in the clinic's VPN, as in the manual.
+/// The address prefix of a server in the clinic's VPN, as in the manual.
 pub(crate) const VPN: &str = "10.0.0.";
 
 /// Where `ip netns exec` looks for the files of a namespace.
@@ -53,17 +53,17 @@ impl Internet {
         &self.addresses[machine]
     }
 
-    /// Adds a machine with the address 203.0.113.`host`.
+    /// Adds a server with the address 203.0.113.`host`.
     pub(crate) fn public(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("203.0.113.{host}"), "/24 dev wan");
     }
 
-    /// Adds a machine whose only address is 2001:db8::`host`.
+    /// Adds a server whose only address is 2001:db8::`host`.
     pub(crate) fn only_ipv6(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
     }
 
-    /// Adds a machine with the address 10.0.0.`host`, which web apps count as inside the clinic.
+    /// Adds a server with the address 10.0.0.`host`, which web apps count as inside the clinic.
     pub(crate) fn private(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("{VPN}{host}"), "/24 dev wan");
     }
@@ -87,7 +87,7 @@ impl Internet {
         self.shell(receiver, &format!("nft 'table inet cut {{ chain arriving {{ {chain} }}; }}'"));
     }
 
-    /// Disconnects the machine silently: it sends and receives nothing, and closes no connection.
+    /// Disconnects the server silently: it sends and receives nothing, and closes no connection.
     pub(crate) fn unplug(&self, machine: &str) {
         let chains = "chain arriving { type filter hook input priority 0; iifname != lo drop; };
                       chain leaving { type filter hook output priority 0; oifname != lo drop; };";
@@ -111,8 +111,8 @@ impl Internet {
         self.addresses.insert(machine.to_owned(), address);
     }
 
-    /// Adds a machine behind a router at 203.0.113.`host`, which forgets a connection after 30 s of silence, has no NAT loopback,
-    /// and silently drops large packets. The machine uses Debian's congestion control, whatever the host's is.
+    /// Adds a server behind a router at 203.0.113.`host`, which forgets a connection after 30 s of silence, has no NAT loopback,
+    /// and silently drops large packets. The server uses Debian's congestion control, whatever the host's is.
     pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
         let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
         self.public(&router, host);
@@ -152,12 +152,12 @@ impl Internet {
         self.addresses.insert(machine.to_owned(), address.to_owned());
     }
 
-    /// Lets these machines behind NAT use the web: their routers drop large packets, which only our own connections avoid.
+    /// Lets these servers behind NAT use the web: their routers drop large packets, which only our own connections avoid.
     pub(crate) fn narrow(&self, machines: &[&str]) {
         machines.iter().for_each(|machine| drop(self.shell(machine, "ip link set eth0 mtu 1400")));
     }
 
-    /// Makes all existing machines use this name server, through the file that `ip netns exec` mounts for them.
+    /// Makes all existing servers use this name server, through the file that `ip netns exec` mounts for them.
     pub(crate) fn use_name_server(&self, address: &str) {
         for folder in self.namespaces.iter().map(|namespace| Path::new(SETTINGS).join(namespace)) {
             fs::create_dir_all(&folder).unwrap();
@@ -171,7 +171,7 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &script);
     }
 
-    /// The provider gives the address of one public machine to another.
+    /// The provider gives the address of one public server to another.
     pub(crate) fn move_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         self.shell(to, &format!("ip address flush dev wan; ip address add {}/24 dev wan", self.address(from)));
@@ -180,7 +180,7 @@ impl Internet {
         }
     }
 
-    /// Redirects the address of one public machine to another, which also keeps its own.
+    /// Redirects the address of one public server to another, which also keeps its own.
     pub(crate) fn redirect_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         // A trial node listens only at its own address.
@@ -199,7 +199,7 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &rule);
     }
 
-    /// Sets the round-trip time of the internet link of the machine with the number `host`.
+    /// Sets the round-trip time of the internet link of the server with the number `host`.
     pub(crate) fn lengthen_line(&mut self, host: u8, round_trip: Duration) {
         let (script, one_way) = (include_str!("long_line.py"), (round_trip / 2).as_secs_f64().to_string());
         let words = ["netns", "exec", &self.namespace("internet"), "python3", "-c", script, &one_way];

@@ -310,7 +310,7 @@ pub(super) fn set_up_clinic(site: &Site) -> String {
     format!("plantao --config none.toml {identity} --endpoint {PRIVATE}:7400 --timeout 5")
 }
 
-/// Each of the two machines books through its own node, and reads the other's booking.
+/// Each of the two servers books through its own node, and reads the other's booking.
 pub(super) fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
     for (machine, minute) in machines.into_iter().zip([0, 30]) {
         let slot =
@@ -358,7 +358,7 @@ fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
     both_work(site, software, ["centro", "novo"], 16);
 }
 
-/// Starts a mail server on each of these machines.
+/// Starts a mail server on each of these servers.
 fn send_mail(site: &Site, machines: &[&str]) -> Vec<Running> {
     fs::write(site.path("server.py"), SERVER).unwrap();
     let servers = machines.iter().map(|machine| site.spawn(machine, "exec python3 ../server.py 127.0.0.1")).collect();

@@ -1,4 +1,4 @@
-//! Simulated machines (directories with a loopback address or network namespace), and a runner that follows the manual on them.
+//! Simulated servers (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
 use super::internet::{IPV6, Internet, VPN};
 use crate::support::world::{PROGRAM, TOOL};
@@ -24,13 +24,13 @@ pub(crate) struct Site {
     pub(crate) environment: Vec<(&'static str, String)>,
     /// The process ids of `plantao-web`.
     pub(crate) pages: Vec<i32>,
-    /// The `plantao-web` processes that an installation or [`Self::boot`] has started, by machine.
+    /// The `plantao-web` processes that an installation or [`Self::boot`] has started, by server.
     own_pages: BTreeMap<String, i32>,
-    /// The process ids of `plantaod unlock`, by machine.
+    /// The process ids of `plantaod unlock`, by server.
     pub(crate) unlockers: BTreeMap<String, i32>,
-    /// [`Self::follow`] installs these machines with a lock, and puts their unlock codes at [`Self::card`].
+    /// [`Self::follow`] installs these servers with a lock, and puts their unlock codes at [`Self::card`].
     pub(crate) locked: Vec<&'static str>,
-    /// The simulated internet. Without it, all machines share this computer's network.
+    /// The simulated internet. Without it, all servers share this computer's network.
     internet: Option<Internet>,
 }
 
@@ -251,7 +251,7 @@ impl Site {
         Some(node)
     }
 
-    /// Returns the file with the unlock code of a machine in `locked`. The file is outside that machine.
+    /// Returns the file with the unlock code of a server in `locked`. The file is outside that server.
     pub(crate) fn card(&self, machine: &str) -> PathBuf {
         self.path(&format!("cartao-{machine}.txt"))
     }
@@ -274,7 +274,7 @@ impl Site {
         forget_keys(&self.path(machine));
     }
 
-    /// Starts the machine's node, web app and unlock service, as far as it has them, without waiting.
+    /// Starts the server's node, web app and unlock service, as far as it has them, without waiting.
     pub(crate) fn boot(&mut self, machine: &str) {
         if self.path(machine).join("lock/memory").is_symlink() {
             let process = self.in_background(machine, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
@@ -306,7 +306,7 @@ impl Site {
         wait_for_end(self.nodes.remove(machine).unwrap());
     }
 
-    /// Runs each command of a page on the machine that its prompt names, and finds the printed lines in the output.
+    /// Runs each command of a page on the server that its prompt names, and finds the printed lines in the output.
     /// Returns all output.
     pub(crate) fn follow(&mut self, page: &str) -> String {
         let (mut inviting, mut all) = (None, String::new());
@@ -392,7 +392,7 @@ fn wait_for_end(process: i32) {
     });
 }
 
-/// Deletes a locked machine's in-memory key folder. It is always a trial's folder, never this computer's real one.
+/// Deletes a locked server's in-memory key folder. It is always a trial's folder, never this computer's real one.
 fn forget_keys(home: &Path) {
     if let Some(folder) = home
         .join("lock/memory")
@@ -410,13 +410,13 @@ pub(crate) fn with_direct_numbers(page: &str) -> String {
     page.replace(" 203.0.113.3", " 10.0.0.3").replace("revoke 3 ", "revoke 2 ").replace("--node 3 ", "--node 2 ")
 }
 
-/// Parses a page's console blocks into steps: the machine, the command, and its expected output lines.
+/// Parses a page's console blocks into steps: the server, the command, and its expected output lines.
 pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
         match line.split_once("# ").filter(|(machine, _)| !machine.contains(' ')) {
             Some((machine, command)) => steps.push((machine, command, Vec::new())),
-            // Only a terminal gets this question, and these machines have none. `privacy/desk_commands.rs` answers it.
+            // Only a terminal gets this question, and these servers have none. `privacy/desk_commands.rs` answers it.
             None if line.ends_with(" [BR]:") => {}
             None => steps.last_mut().unwrap().2.push(line),
         }

@@ -88,7 +88,7 @@ pub(super) async fn all_read_back(software: &Cluster, patients: &[Id]) {
     stream::iter(patients).for_each_concurrent(CALLS_AT_ONCE, one).await;
 }
 
-/// Builds an operator's command that also needs the public plane, because the desk knows only admin endpoints.
+/// Builds an operator's command that also needs the public plane, because the terminal knows only admin endpoints.
 pub(super) fn tool(world: &World, words: &str) -> String {
     format!("plantao --endpoint {} {words}", world.network.node("centro").public())
 }

@@ -19,7 +19,7 @@ use std::fs;
 use std::time::SystemTime;
 use tokio::runtime::Runtime;
 
-/// Selects sections of a manual page. Its translation must have the same commands on the same machines, so one run covers both.
+/// Selects sections of a manual page. Its translation must have the same commands on the same servers, so one run covers both.
 macro_rules! page {
     ($english:literal: $headings:expr, $portuguese:literal: $titles:expr) => {{
         let english = sections(include_str!(concat!("../../../docs/operations/", $english, ".md")), &$headings);

@@ -1,4 +1,4 @@
-//! Finding people and times at a reception desk.
+//! Finding people and times at reception.
 
 use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};

@@ -6,7 +6,7 @@ use plantao_message::Phrase;
 use plantao_text::{Lang, say};
 
 const WIDTH: usize = 100;
-/// Of the column of names, with its margins.
+/// The width of the column of command names, with its margins.
 const INDENT: usize = 16;
 
 /// A heading, and the names of its commands with spaces between them.

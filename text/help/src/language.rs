@@ -6,7 +6,7 @@ use plantao_text::Lang;
 use std::ffi::OsString;
 
 const VARIABLE: &str = "PLANTAO_LANG";
-/// In the order of POSIX.
+/// The locale variables, in the order of precedence that POSIX defines.
 const LOCALE_VARIABLES: [&str; 3] = ["LC_ALL", "LC_MESSAGES", "LANG"];
 
 /// Makes the parser accept, check and describe `--lang`. Programs get its value from [`language`].
@@ -40,7 +40,7 @@ fn of_flag(arguments: &[OsString]) -> Option<Lang> {
     lang
 }
 
-/// Whether a program is to read the answer, before the command line is understood: flag, then environment.
+/// Whether the flag, or else the environment, asks for JSON. It works before the command line is parsed.
 pub fn wants_json(arguments: &[OsString]) -> bool {
     let mut texts = arguments.iter().filter_map(|argument| argument.to_str());
     while let Some(text) = texts.next() {

@@ -2,7 +2,7 @@
 //! `about` of a command and the `help` of an option are ids of `help.ftl`.
 //!
 //! ```text
-//! language ─► dress ─► build ─► in_words ─► parse ─► an error? asked_for, else misunderstood
+//! language ─► localize ─► build ─► localize_usage ─► parse ─► on an error: as_help_flag, else a usage error
 //! ```
 
 pub mod groups;
@@ -20,9 +20,9 @@ use std::ffi::OsString;
 /// Gives the text below the options of a command, from its words (`agenda list`; empty for the program) and the command itself.
 pub type After<'a> = &'a dyn Fn(&str, &Command) -> Option<String>;
 
-/// Puts a command and all below it into a language.
+/// Translates a command and all its subcommands.
 ///
-/// The parser's own command `help` cannot be translated, so it goes: see [`asked_for`].
+/// The parser's own command `help` cannot be translated, so it is removed: see [`asked_for`].
 pub fn dress(command: Command, lang: Lang, after: After<'_>) -> Command {
     let is_version_everywhere = command.is_propagate_version_set();
     let version = Arg::new("print_version")
@@ -90,7 +90,7 @@ fn dress_arg(arg: Arg, lang: Lang) -> Arg {
     if takes_value && !values.is_empty() {
         help.push_str(&format!(" [{}: {}]", lang.word(Phrase("help-page-values")), values.join(", ")));
     }
-    // The parser takes only static names, and a process dresses its commands a few times at most.
+    // The parser takes only static names, and a process translates its commands a few times at most.
     let name = |name: &Str| Str::from(&*say!(lang, "help-value-name", key = name).leak());
     let names = Vec::from_iter(arg.get_value_names().unwrap_or_default().iter().map(name));
     let heading = match arg.get_help_heading() {
@@ -108,7 +108,7 @@ fn worded(id: Option<&StyledStr>, lang: Lang) -> String {
     lang.find(&id).map_or(id, str::to_owned)
 }
 
-/// The parser writes `[OPTIONS]` in English only. `command` is built.
+/// Translates `[OPTIONS]`, which the parser writes in English only. `command` must already be built.
 pub fn in_words(mut command: Command, lang: Lang) -> Command {
     if lang == Lang::En {
         return command;
@@ -121,7 +121,7 @@ pub fn in_words(mut command: Command, lang: Lang) -> Command {
     command.override_usage(usage).mut_subcommands(|sub| in_words(sub, lang))
 }
 
-/// `plantao help status` as `plantao status --help`; `None`: the line asks for no help.
+/// Rewrites `plantao help status` as `plantao status --help`. Returns `None` if the arguments ask for no help.
 pub fn asked_for(arguments: &[OsString], error: &clap::Error) -> Option<Vec<OsString>> {
     let wrong = error.get(ContextKind::InvalidSubcommand);
     if !matches!(wrong, Some(ContextValue::String(word)) if word == "help") {
@@ -133,7 +133,7 @@ pub fn asked_for(arguments: &[OsString], error: &clap::Error) -> Option<Vec<OsSt
     Some(arguments)
 }
 
-/// Why a command line was not understood and what to do, in Portuguese.
+/// Explains a usage error and its remedy in Portuguese.
 pub fn misunderstood(error: &clap::Error) -> String {
     let context = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => text.clone(),

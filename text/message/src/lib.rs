@@ -32,7 +32,7 @@ macro_rules! text {
     };
 }
 
-/// Something to say, before it has a language.
+/// A text for people that is not yet rendered in a language.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Text {
     /// The same in every language, such as a name, a number or a library's error.
@@ -46,11 +46,11 @@ pub enum Text {
     },
     /// Several texts, one after the other.
     Joined(Vec<Text>),
-    /// A text whose English another program has written. That English also stands in if this version lacks one of the ids.
+    /// A text whose English another program has written. That English is also the fallback if this version lacks one of the ids.
     Received {
-        /// For the other languages.
+        /// The ids and values from which other languages are rendered.
         text: Box<Text>,
-        /// As it arrived.
+        /// The English text as the other program sent it.
         english: String,
     },
 }
@@ -61,11 +61,11 @@ pub struct Phrase(pub &'static str);
 
 /// The functions that turn messages into sentences.
 pub struct Catalogue {
-    /// Words a text in English.
+    /// Renders a text in English.
     pub english: fn(&Text) -> String,
-    /// Words a text in the language of this process.
+    /// Renders a text in the language of this process.
     pub local: fn(&Text) -> String,
-    /// Words a phrase in the language of this process.
+    /// Renders a phrase in the language of this process.
     pub local_phrase: fn(Phrase) -> &'static str,
 }
 

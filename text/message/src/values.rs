@@ -65,7 +65,7 @@ impl<T: Display> Special for Option<T> {
     }
 }
 
-/// The items stand between commas.
+/// The items are separated by commas.
 impl<T: Display> Special for Vec<T> {
     fn to_text(&self) -> Text {
         let parts = self.iter().flat_map(|item| [Text::Literal(", ".to_owned()), Text::of(item)]);

@@ -1,24 +1,24 @@
-//! Why a box stays closed. The locked page, the e-mail and the terminal say the same.
+//! Why a key store stays locked. The web app, the e-mail and the CLI give the same reason.
 
 use crate::{Lang, say};
 use plantao_message::Phrase;
 
 macro_rules! closures {
     ($($name:ident = $word:literal, $remedy:expr;)*) => {
-        /// Why a box stays closed. Of the answers of several keepers, the greatest matters most.
+        /// Why a key store stays locked. If several unlock servers answer, the greatest reason counts.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
         pub enum Closure {
             $(#[doc = $word] $name,)*
         }
 
         impl Closure {
-            /// As programs tell it to each other.
+            /// Returns the reason's name on the wire.
             #[must_use]
             pub const fn word(self) -> &'static str {
                 match self { $(Self::$name => $word,)* }
             }
 
-            /// A word of a later version counts as no answer.
+            /// Parses a name. A name from a later version counts as no answer.
             #[must_use]
             pub fn named(word: &str) -> Self {
                 match word {
@@ -27,7 +27,7 @@ macro_rules! closures {
                 }
             }
 
-            /// One sentence.
+            /// Explains the reason in one sentence.
             #[must_use]
             pub fn why(self, lang: Lang) -> String {
                 say!(lang, "lock-why-closed", key = self.word())

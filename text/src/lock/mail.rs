@@ -1,9 +1,9 @@
-//! The e-mails of a keeper, as subject and body.
+//! The e-mails of an unlock server, as subject and body.
 
 use super::Closure;
 use crate::Lang;
 
-/// A computer asked to be opened, and the keeper refused.
+/// A server asked to be unlocked, and the unlock server refused.
 #[must_use]
 pub fn refused(unit: &str, at: &str, address: &str, closure: Closure) -> (String, String) {
     let (why, remedy) = (closure.why(Lang::PtBr), closure.remedy(Lang::PtBr));
@@ -29,7 +29,7 @@ pub fn refused(unit: &str, at: &str, address: &str, closure: Closure) -> (String
     )
 }
 
-/// The keeper opened a computer that had been silent since `since`.
+/// The unlock server unlocked a server that had been silent since `since`.
 #[must_use]
 pub fn opened(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
     (
@@ -44,7 +44,7 @@ pub fn opened(unit: &str, at: &str, address: &str, since: &str) -> (String, Stri
     )
 }
 
-/// A unit reports that its card has opened it.
+/// A unit reports that staff have unlocked it with the unlock code.
 #[must_use]
 pub fn opened_by_card(unit: &str, at: &str, address: &str) -> (String, String) {
     (

@@ -1,4 +1,4 @@
-//! Why a locked server stays closed, and the unlock servers' e-mails.
+//! Why a locked server stays locked, and the unlock servers' e-mails.
 
 mod closure;
 pub mod mail;

@@ -1,4 +1,4 @@
-//! The runbooks for days on which data must come back: a mistake, the loss of every machine, and ransomware.
+//! The runbooks for days on which data must come back: a mistake, the loss of every server, and ransomware.
 //! They are the short forms of the manual's pages with the same file names.
 
 use super::{Network, Page, contacts, page};

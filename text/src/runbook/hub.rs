@@ -1,4 +1,4 @@
-//! What the pages say about a hub, through which units behind NAT reach each other.
+//! The runbook texts about a relay, through which units behind NAT reach each other.
 
 use super::{Network, Page, Place, contacts, page};
 
@@ -6,13 +6,13 @@ fn hub(network: &Network) -> Option<&Place> {
     network.places.iter().find(|place| Some(place.number) == network.hub)
 }
 
-/// Follows the sentence about how many voters may fail.
+/// Returns the caveat that follows the sentence about how many voters may fail.
 pub(super) fn exception(network: &Network) -> String {
     let told = |hub: &Place| format!(", **menos {}**: as unidades só se alcançam por meio dele", hub.name);
     hub(network).map(told).unwrap_or_default()
 }
 
-/// Stands at the top of the page about a lost majority.
+/// Returns the warning at the top of the page about a lost majority.
 pub(super) fn before_recovery(network: &Network) -> String {
     let told = |Place { name, .. }: &Place| {
         format!(

@@ -1,8 +1,8 @@
-//! What the pages say in a network of one unit and the off-site node, where neither has a majority alone.
+//! The runbook texts for a cluster of one unit and the off-site node, where neither has a majority alone.
 
 use super::{Network, Page, Place, access, contacts, page};
 
-/// The other node, if this is such a network.
+/// The other node, if this is such a cluster.
 pub(super) fn partner<'a>(network: &'a Network, place: &Place) -> Option<&'a Place> {
     let is_pair = network.places.len() == 2 && network.voters() == 2;
     network.places.iter().find(|other| is_pair && other.keyed != place.keyed)

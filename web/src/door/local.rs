@@ -1,4 +1,4 @@
-//! The gateway's additions to this unit's own HTTPS listener: the service worker's script, its passes, and its failback.
+//! The gateway's additions to this unit's own HTTPS listener: the service worker's script, its gateway tokens, and its failback.
 
 use super::{Browser, Open, Service, browser, devices, number_in, own_node};
 use crate::call::{Answer, Call, Cookie, cookie_in};
@@ -22,7 +22,7 @@ pub(super) const WAITING: &str = "plantao-waiting";
 const SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/door.js"));
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Returns all routes of the HTTPS listener. `card` has the unlock code's routes, which the gateway never serves.
+/// Returns all routes of the HTTPS listener. `unlock_code_routes` are never served through the gateway.
 pub(crate) fn routes(app: &Arc<App>, card: Router<Arc<App>>) -> Router {
     let own = pages::all().merge(card).route("/door.js", get(script)).route("/porta/volta", post(come_back));
     guard::secure(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
@@ -43,7 +43,7 @@ async fn script(call: Call) -> Answer {
 }
 
 /// Handles the service worker's first request after it leaves the gateway. The cookie still names the session that was unlocked
-/// when the server stopped, so the pass replaces that session. Without a pass, the browser is locked.
+/// when the server stopped, so the gateway token replaces that session. Without a gateway token, the browser is locked.
 async fn come_back(call: Call) -> Response {
     let (app, headers) = (&call.app, &call.head.headers);
     let known = app.door.open().filter(|_| !call.is_outside()).zip(Browser::of(headers));
@@ -64,7 +64,7 @@ async fn come_back(call: Call) -> Response {
     (StatusCode::NO_CONTENT, AppendHeaders(cookies)).into_response()
 }
 
-/// Adds the web app's state and a fresh pass to each response for a service worker inside the clinic.
+/// Adds the web app's state and a fresh gateway token to each response for a service worker inside the clinic.
 async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
     app.address.note_request(guard::authority(request.uri(), request.headers()));
@@ -112,7 +112,7 @@ const fn word(service: Service) -> &'static str {
     }
 }
 
-/// Adds a pass to `headers` if the session is unlocked, and returns whether it did.
+/// Adds a gateway token to `headers` if the session is unlocked, and returns whether it did.
 pub(super) fn add_pass(app: &App, open: &Open, browser: Browser, ticket: &str, headers: &mut HeaderMap) -> bool {
     let pass = app.desks.get(ticket).and_then(|desk| open.passes.seal(browser, ticket, &desk, app.door.now_ms()));
     let Some(pass) = pass.and_then(|pass| HeaderValue::try_from(pass).ok()) else { return false };

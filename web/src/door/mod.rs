@@ -1,8 +1,8 @@
 //! The web app's part of the failover gateway (`docs/decisions/replication.md`). `door.js` is the browsers' service worker.
 //!
 //! ```text
-//! own browser      ─► worker ─► `local`: makes the browser known, and gives it a `pass` with each pulse
-//! a dead unit's    ─► worker ─► off-site node ─► own node ─► `visitors`: admits it, and opens its pass as a desk
+//! own browser      ─► worker ─► `service_worker`: registers the browser, and gives it a `token` with each heartbeat
+//! another unit's   ─► worker ─► off-site node ─► own node ─► `listener`: admits it, and unlocks the session in its token
 //! ```
 //! This file reports the web app's state to the node, and keeps the gateway's secrets in memory.
 
@@ -109,7 +109,7 @@ impl Door {
         self.known().open.clone().flatten()
     }
 
-    /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a pass.
+    /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a gateway token.
     fn now_ms(&self) -> i64 {
         let time = self.known().time;
         time.map_or(0, |(ms, at)| ms.saturating_add(i64::try_from(at.elapsed().as_millis()).unwrap_or(i64::MAX)))

@@ -1,9 +1,10 @@
-//! A *pass* carries an unlocked session from one unit's web app to another. The service worker holds it and cannot read it.
+//! A *gateway token* carries an unlocked session from one unit's web app to another. The service worker holds it and cannot read
+//! it.
 //!
 //! ```text
 //! base64url(nonce[12] | AES-256-GCM([issued_ms, idle_ms, ticket, token, unit] as JSON))     bound to the browser's digest
 //! ```
-//! A pass grants nothing by itself: the node still checks the session in it on every request.
+//! A gateway token grants nothing by itself: the node still checks the session in it on every request.
 //! The sessions of the people who share a browser travel in the same way, as `[issued_ms, cookie]`. Each still needs its password.
 //!
 //! If the worker has lost those sessions, the web app asks a manager for an authenticator code, and counts no failed attempt.
@@ -16,7 +17,7 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SystemRandom, generate};
 use std::time::{Duration, Instant};
 
-/// Each heartbeat brings a new pass, so a pass only has to outlast a switch to or from the gateway.
+/// Each heartbeat brings a new gateway token, so a gateway token only has to outlast a switch to or from the gateway.
 pub(crate) const PASS_LIFE: Duration = Duration::from_secs(120);
 
 type Content = (i64, u64, String, String, String);
@@ -41,7 +42,8 @@ impl Key {
         self.encrypt(browser, serde_json::to_vec(&(now_ms, idle_ms, ticket, &desk.token, &desk.unit)).ok()?)
     }
 
-    /// Decrypts a pass into its ticket and session. A pass is no sign-in inside the clinic, so it counts as already reported.
+    /// Decrypts a gateway token into its ticket and session. A gateway token is no sign-in inside the clinic, so it counts as
+    /// already reported.
     pub(super) fn open(&self, browser: Browser, pass: &[u8], now_ms: i64) -> Option<(String, Desk)> {
         let (issued_ms, idle_ms, ticket, token, unit): Content =
             serde_json::from_slice(&self.decrypt(browser, pass)?).ok()?;

@@ -4,8 +4,8 @@
 //! POST /   plantao-request: GET /agenda?dia=…   plantao-browser: SECRET   plantao-pass: PASS   and the body, if there is one
 //! ```
 //! If the node admits the browser, the web app answers the request in the header as it would inside the clinic, except that a
-//! sign-in from a foreign address may need a code. The pass replaces the cookie. A single URL for all requests costs the browser
-//! only one CORS preflight. The origin needs no check, because there are no cookies here that another site could abuse.
+//! sign-in from a foreign address may need a code. The gateway token replaces the cookie. A single URL for all requests costs the
+//! browser only one CORS preflight. The origin needs no check, because there are no cookies here that another site could abuse.
 
 use super::local::{PASS, add_pass, add_people, brought_people};
 use super::{Browser, LastServerReport, Service, own_node, short_code};

@@ -1,8 +1,8 @@
 //! Tracks where a unit's latest changes are, from the reports of its browsers. Only browsers see both sides of an outage.
 //!
 //! ```text
-//! provisional work, then the computer stops       the stand-in lacks it     `LastServerReport`
-//! work at the door, then a return without line    the computer lacks it     `MissingWork`
+//! provisional work, then the server stops            the serving unit lacks it   `LastServerReport`
+//! work at the gateway, then a return without a link  the server lacks it         `MissingWork`
 //! ```
 //! One browser's report applies to its whole unit. Service workers repeat their reports, so a restarted web app relearns them.
 

@@ -1,8 +1,8 @@
 //! The web app on a locked server (`docs/decisions/security.md`). Its key is in the locked key store, so it can call no node.
 //!
 //! ```text
-//! Closed ── the key appears ─► Opening ── a node answers ─► Open
-//! └───── `screen` answers every request with 503 ─────┘     the usual pages, and `screen` checks a card
+//! Locked ── the key appears ─► Unlocking ─ a node answers ► Unlocked
+//! └───── `screen` answers every request with 503 ─────┘     the usual pages, and `screen` checks an unlock code
 //! ```
 //! The manual is available in every phase.
 

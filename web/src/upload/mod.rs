@@ -79,7 +79,7 @@ impl FromRequest<Arc<App>> for Upload {
 }
 
 impl UnreadBody {
-    /// Reads the form. Its text fields become the fields of `visit`.
+    /// Reads the form. Its text fields become the fields of the request.
     pub(crate) async fn read(self, visit: &mut StaffRequest) -> Result<Files, Problem> {
         let (call, headers) = (&visit.call, &visit.call.head.headers);
         let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;

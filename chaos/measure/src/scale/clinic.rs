@@ -9,7 +9,7 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 
 const UNITS: [&str; 3] = ["centro", "jardins", "moema"];
-/// Each desk has one practitioner and one room.
+/// Each agenda column has one practitioner and one room.
 const DESKS: u32 = 24;
 const GIVEN: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
     Carlos Paulo Pedro Lucas Luiz Marcos Camila Bruna Letícia Jéssica Beatriz";

@@ -43,7 +43,7 @@ enum Part {
     Units,
 }
 
-/// Which figures, at which sizes.
+/// The options of `chaos scale`.
 #[derive(Debug, clap::Args)]
 pub struct Scale {
     /// The parts to run.
@@ -58,13 +58,13 @@ pub struct Scale {
     /// Runs of each measurement; the median counts.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
     runs: u8,
-    /// Aged: visits of the large network.
+    /// Aged: visits of the large cluster.
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..=10_000_000))]
     visits: u32,
     /// Import: patients, each with three bookings and three records.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     import_patients: u32,
-    /// Search: patients of the large network.
+    /// Search: patients of the large cluster.
     #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u32).range(10..=5_000_000))]
     search_patients: u32,
     /// Recover and memory: records; there are a tenth as many patients and bookings.
@@ -76,7 +76,7 @@ pub struct Scale {
     /// Memory: the limit of each node. This part needs root.
     #[arg(long, value_name = "BYTES", default_value = "512MiB", value_parser = ground::bytes)]
     memory: u64,
-    /// Units: the sizes of the simulated networks.
+    /// Units: the sizes of the simulated clusters.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3,10,25,50",
         value_parser = clap::value_parser!(u8).range(3..=50))]
     nodes: Vec<u8>,

@@ -1,7 +1,7 @@
 //! `plantao backup attach`, which runs a backup. `backup auto` uses the same routine when a disk is plugged in.
 //!
 //! ```text
-//! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired history ─► tell the cluster
+//! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired files ─► record in the cluster
 //! ```
 
 use super::feed::{BackupResult, feed_from_any, judge};
@@ -189,7 +189,7 @@ struct Checked {
     trial: Trial,
 }
 
-/// Verifies the copy, runs a trial restore if one is due, and deletes expired history only if both succeeded.
+/// Verifies the copy, runs a trial restore if one is due, and deletes expired files only if both succeeded.
 async fn check_and_prune(
     copy: &ArchiveCopy,
     fed: &mut BackupResult,

@@ -1,7 +1,7 @@
 //! `plantao backup auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
 //!
 //! ```text
-//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► as `attach` ─► unmount ─► page
+//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► back up ─► unmount ─► web app
 //! ```
 //! Each disk gets one attempt each time it is plugged in. An unknown disk is never mounted.
 //! The service reaches the cluster only through the node's socket, which serves only the RPCs that a backup needs.

@@ -97,7 +97,7 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// Fills gaps from other nodes. A node has no history from before it joined, or from a time when it was far behind.
+    /// Fills gaps from other nodes. A node has no archived entries from before it joined, or from a time when it was far behind.
     async fn complete(
         &mut self,
         mut fed: BackupResult,

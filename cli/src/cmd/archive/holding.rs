@@ -1,4 +1,4 @@
-//! The periods that can be restored from a backup copy, as `attach` and `verify` report them.
+//! The periods that can be restored from a backup copy, as `backup attach` and `backup verify` report them.
 
 use super::view::{Reader, periods};
 use crate::output::Report;

@@ -1,4 +1,5 @@
 //! `plantao backup`: what each node has archived, and copies of it on disks and in buckets.
+//! The related commands `computer`, `drill`, `compliance` and `copies` have their modules here too.
 
 mod attach;
 mod auto;

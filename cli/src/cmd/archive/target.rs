@@ -1,4 +1,4 @@
-//! Describes the location that `attach` is about to write to, and checks that it may. Nothing here writes to that location.
+//! Describes the location that a backup is about to write to, and checks that it may. Nothing here writes to that location.
 //!
 //! A mount point without its disk is an ordinary folder, so only a record of the disk can distinguish the two.
 //! The cluster keeps that record. This computer keeps its own for the disks that the cluster could not record.

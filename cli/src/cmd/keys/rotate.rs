@@ -1,7 +1,7 @@
 //! `plantao keys rotate`. The CLI keeps no state: each run asks the cluster for the rotation's stage, and continues from there.
 //!
 //! ```text
-//! units approved ─► proposal ─► new paper typed back ─► a manager confirms ─► switch ─► the stick ─► checklist
+//! units approved ─► proposal ─► new recovery key typed back ─► a manager confirms ─► switch ─► CA drive ─► checklist
 //! ```
 
 use super::paper::{self, NewFile, Units};

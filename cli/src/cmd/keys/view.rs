@@ -46,8 +46,8 @@ fn may_destroy_old_paper(rotation: &Rotation, stick: Option<&Stick>) -> bool {
         && stick != Some(&Stick::NeedsFormerPaper)
 }
 
-/// `stick` is known only to `keys rotate`, which also prints the whole checklist. `expired` names the computers whose accounts
-/// expired with a rotation.
+/// Only `keys rotate` knows the state of the CA drive, and prints the whole checklist. `expired` names the computers whose
+/// accounts expired with a rotation.
 pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, expired: &[String]) -> Report {
     let lang = reader.lang;
     let unit = |unit: &KeyHolder| match unit.answers {

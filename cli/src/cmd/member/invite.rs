@@ -1,7 +1,7 @@
 //! The operator's side of an invitation, from the printed line until the new node has caught up.
 //!
 //! ```text
-//! invitation ─► a machine applies ─► operator compares the code ─► admission ─► caught up ─► votes
+//! invitation ─► a server applies ─► operator compares the code ─► admission ─► caught up ─► votes
 //! ```
 
 use super::admission::{Admission, OUTAGE_MAX, Place};

@@ -292,7 +292,7 @@ async fn by_files(
     keys.settle(session).await
 }
 
-/// Shuts out the server that `new` has replaced, if the first run could not: it was cut off, or that server still worked.
+/// Locks out the server that `new` has replaced, if the first run was interrupted or that server still worked then.
 /// Returns whether it has revoked anything.
 async fn finish_replacement(
     new: &NodeStanding,

@@ -108,7 +108,7 @@ fn requests_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        // macOS puts a hidden `._` file beside each file that it copies to a USB stick.
+        // macOS puts a hidden `._` file beside each file that it copies to a USB drive.
         if !name.starts_with('.') && name.trim_end_matches(".damaged").ends_with(".request") {
             files.push(entry.path());
         }

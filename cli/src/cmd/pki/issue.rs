@@ -107,7 +107,7 @@ async fn find_leader(authority: &Authority, session: &Session) -> Option<AdminNo
     (status.cluster_name == authority.cluster().as_str()).then_some(leader)
 }
 
-/// `network` is given if the certificate needs a lease.
+/// `cluster` is given if the certificate needs a lease.
 async fn is_accepted(record: &IssuedRecord, network: Option<&Cluster>) -> Result<bool, Failure> {
     let Some(network) = network else { return Ok(true) };
     Ok(network.accepts(record).await?)

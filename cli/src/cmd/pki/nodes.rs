@@ -44,7 +44,7 @@ impl Nodes {
     /// Asks every node of the context.
     ///
     /// # Errors
-    /// No node answers, or a node belongs to another cluster than the CA's.
+    /// Fails if no node answers, or if a node belongs to another cluster than the CA's.
     pub(super) async fn look(session: &Session, authority: &Authority) -> Result<Self, Failure> {
         let (cluster, label) = session.admin()?;
         let asked = cluster.admin_nodes().iter().map(|admin| async move {
@@ -88,7 +88,7 @@ impl Nodes {
     /// Checks that certificates may be changed: every member answers and knows a leader.
     ///
     /// # Errors
-    /// [`Failure::NotNow`], with the obstacle.
+    /// Otherwise fails with [`Failure::NotNow`], which names the obstacle.
     pub(super) fn calm(&self) -> Result<(), Failure> {
         if let Some((node, why)) = self.silent.first() {
             return Err(Failure::NotNow { why: format!("{node}: {why}") });

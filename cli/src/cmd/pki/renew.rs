@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! every member answers, a leader is known, the hour is right ─► for each node that is due:
-//!     look again ─► RequestCertificate ─► the authority signs ─► InstallCertificate ─► the node shows the new one
+//!     look again ─► RequestCertificate ─► the CA signs ─► InstallCertificate ─► the node shows the new one
 //! ```
 //! Nodes are renewed one at a time, so that a fault affects one node and the rest keep their certificates.
 

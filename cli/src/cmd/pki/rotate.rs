@@ -2,8 +2,8 @@
 //! checks that the previous step is complete everywhere, and is safe to repeat.
 //!
 //! ```text
-//! start   new root beside the old, the bundle of both on every node and page    (then: the bundle to people and programs)
-//! switch  the new root signs; nodes, pages and the caller get a leaf under it   (then: people and programs renew)
+//! start   new root beside the old, the bundle of both on every node and web app (then: the bundle to people and programs)
+//! switch  the new root signs; nodes, web apps, the caller get a leaf under it   (then: people and programs renew)
 //! finish  no node shows a leaf under an old root: the bundle of the new one alone on every node
 //! ```
 

@@ -1,5 +1,5 @@
 //! `plantao privacy`: the data protection officer's commands, with one file for each subject. The node checks every permission.
-//! Erasure, retention and keys have commands of their own.
+//! The related commands `erasure` and `retention` have their modules here too.
 
 mod actors;
 mod alert;

@@ -1,7 +1,7 @@
 //! Gets a computer's passwords from the cluster. A confirmation is valid once, so every step that can fail comes before it.
 //!
 //! ```text
-//! find the page ─► ask ─► a manager confirms (not in a trial) ─► renew an expired account ─► collect
+//! find the web app ─► ask ─► a manager confirms (not in a trial) ─► renew an expired account ─► collect
 //! ```
 
 use super::script::{self, Access};

@@ -10,7 +10,7 @@ pub(super) fn merge(source: &GetStatusResponse, answers: &[&GetStatusResponse]) 
     Warning::without_symptoms(&Warning::join(source.node_id, reports))
 }
 
-/// Returns what is wrong, with its code if it has one.
+/// Describes a fault, with its code if it has one.
 pub(crate) fn with_code(fault: &Warning) -> Text {
     let code = if fault.code == 0 { String::new() } else { format!(" (PLT-{:04})", fault.code) };
     Text::Joined(vec![fault.problem(), Text::Literal(code)])

@@ -1,4 +1,4 @@
-//! Whether the clinic, or one node, can work.
+//! Decides from a status whether the clinic, or one node, can work.
 
 use super::Status;
 use plantao_message::code;

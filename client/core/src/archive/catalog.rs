@@ -32,7 +32,7 @@ pub struct Period {
     pub last: u64,
 }
 
-/// Returns the restorable periods of one history's files, oldest first. The last period lasts at least until `until_ms`.
+/// Returns the restorable periods of one timeline's files, oldest first. The last period lasts at least until `until_ms`.
 pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<Period> {
     // Each file continues the state from one log index. Only a snapshot can begin a period.
     let mut steps: Vec<(u64, &FileName)> = Vec::new();
@@ -185,7 +185,7 @@ impl Catalog {
         periods(self.files.keys(), self.head.until_ms)
     }
 
-    /// Yields the path in the place and the digest of each encrypted file.
+    /// Yields the path in the location and the digest of each encrypted file.
     pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
         self.content_lengths().map(|(path, digest, _)| (path, digest))
     }
@@ -211,7 +211,7 @@ impl Catalog {
         self.files.retain(|name, _| !forgotten.contains(&(name.kind, name.first, name.last)));
     }
 
-    /// Returns the path in the place and the bytes of each unencrypted file, in write order. The head comes last.
+    /// Returns the path in the location and the bytes of each unencrypted file, in write order. The head comes last.
     pub fn index_files(&self) -> Vec<(String, Bytes)> {
         let series = self.head.series();
         let mut files =

@@ -39,12 +39,12 @@ pub enum Recheck {
     Content,
 }
 
-/// The action to take if the copy holds a history that the cluster's history does not continue.
+/// The action to take if the copy holds a timeline that the cluster's timeline does not continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OtherHistories {
     /// Refuses the backup, and writes nothing.
     Refuse,
-    /// Keeps the other histories on the copy. A restore uses them only on request.
+    /// Keeps the other timelines on the copy. A restore uses them only on request.
     SetAside,
 }
 
@@ -106,7 +106,7 @@ enum Transfer {
 }
 
 impl Place {
-    /// Returns the time of the oldest file with patients' keys in this place, even if no head lists that file.
+    /// Returns the time of the oldest file with patients' keys in this location, even if no head lists that file.
     ///
     /// # Errors
     /// The disk or bucket fails.
@@ -193,7 +193,7 @@ impl ArchiveCopy {
     /// Checks that, after `catalog` is committed, a restore from this copy would give the state of `catalog`.
     ///
     /// # Errors
-    /// The copy belongs to another cluster, holds another history, or is ahead of the node.
+    /// The copy belongs to another cluster, holds another timeline, or is ahead of the node.
     pub fn admit(&self, catalog: &Catalog, others: OtherHistories) -> Result<(), Error> {
         self.check_network(catalog)?;
         let (place, series) = (self.place.to_string(), catalog.head.series());
@@ -219,7 +219,7 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// Returns the histories on this copy that the history of `catalog` does not continue.
+    /// Returns the timelines on this copy that the timeline of `catalog` does not continue.
     fn other_histories(&self, catalog: &Catalog) -> Vec<History> {
         let series = catalog.head.series();
         let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series() != series);
@@ -419,7 +419,7 @@ impl ArchiveCopy {
         super::forgetting::note_unnamed(&self.place, &self.survey.catalogs, named, now_ms).await
     }
 
-    /// Sets aside every history that the committed `catalog` does not continue. No file is removed.
+    /// Sets aside every timeline that the committed `catalog` does not continue. No file is removed.
     ///
     /// # Errors
     /// The disk or bucket fails.
@@ -435,8 +435,8 @@ impl ArchiveCopy {
     }
 
     /// Deletes files older than 30 days that neither `current` nor a head of the last 30 days lists. Chunks stay, and so do other
-    /// histories, which this cluster does not own. A history deletes nothing in its first 30 days, because it may be a rehearsal,
-    /// or a restore to the wrong time.
+    /// timelines, which this cluster does not own. A timeline deletes nothing in its first 30 days, because it may be a
+    /// rehearsal, or a restore to the wrong time.
     ///
     /// # Errors
     /// The disk or bucket fails.
@@ -448,7 +448,7 @@ impl ArchiveCopy {
         let entries = &self.survey.entries;
         let mut unused: BTreeSet<&str> =
             entries.iter().filter(|(_, entry)| entry.written_ms < young_ms).map(|(path, _)| path.as_str()).collect();
-        // A run may have committed other series of the history too, to fill a gap.
+        // A run may have committed other series of the timeline too, to fill a gap.
         let committed = self
             .survey
             .catalogs

@@ -8,7 +8,7 @@ use crate::Id;
 pub const COPY_ID_FILE: &str = "copy.id";
 
 impl Place {
-    /// Returns the id of the backup copy in this place, if there is a copy.
+    /// Returns the id of the backup copy in this location, if there is a copy.
     ///
     /// # Errors
     /// The disk or bucket fails.

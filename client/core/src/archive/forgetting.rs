@@ -1,7 +1,7 @@
 //! Deletes from a backup disk the chunks that the cluster no longer references, such as those of pruned computer backups.
 //!
 //! ```text
-//! each run notes since when a chunk is unnamed ─► 60 days pass, and every head that may need it has gone ─► an operator removes it
+//! a run notes that a chunk is unreferenced ─► 60 days pass, and no head needs it any more ─► an operator removes it
 //! ```
 //! A compromised node could report every chunk as unreferenced, so no run deletes a chunk by itself (docs/decisions/storage.md).
 
@@ -110,7 +110,7 @@ impl Forgetting {
     /// Finds the chunks that can be deleted. Needs no cluster, and writes nothing.
     ///
     /// # Errors
-    /// The place is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
+    /// The location is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
     pub async fn plan(place: Place, now_ms: i64) -> Result<Self, Error> {
         let unfit = |why| Error::Unfit { place: place.to_string(), why };
         if place.is_bucket() {
@@ -189,7 +189,7 @@ impl Forgetting {
     }
 }
 
-/// Returns the earliest time that any head on the disk can restore, including older heads and histories that were set aside.
+/// Returns the earliest time that any head on the disk can restore, including older heads and timelines that were set aside.
 async fn earliest_ms(place: &Place, survey: &Survey) -> Result<i64, Error> {
     let mut earliest_ms = i64::MAX;
     for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head(path))) {

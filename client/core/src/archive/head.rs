@@ -108,9 +108,9 @@ pub struct Head {
     pub grant: SignedGrant,
     /// The root key, encrypted with the recovery key.
     pub recovery_slot: Vec<u8>,
-    /// Starts at 1, and grows with each restore or quorum recovery that led to this history.
+    /// Starts at 1, and grows with each restore or quorum recovery that led to this timeline.
     pub incarnation: u32,
-    /// The restores and quorum recoveries that led to this history, oldest first. Empty in heads of early releases.
+    /// The restores and quorum recoveries that led to this timeline, oldest first. Empty in heads of early releases.
     pub lineage: Vec<Fork>,
     /// The number of images in the archived rows. Early releases wrote 0.
     pub images: u64,
@@ -145,7 +145,7 @@ impl Head {
         format!("heads/{:010}-{}.sha256", self.sequence, compact_time(self.until_ms))
     }
 
-    /// Returns the head's history id; `None` if an early release wrote the head after a restore or a quorum recovery.
+    /// Returns the head's timeline id; `None` if an early release wrote the head after a restore or a quorum recovery.
     pub fn history(&self) -> Option<HistoryId> {
         let first = || (self.incarnation == 1).then(|| HistoryId::first(self.grant.network_id));
         self.lineage.last().map(|fork| fork.history).or_else(first)

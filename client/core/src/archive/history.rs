@@ -1,4 +1,4 @@
-//! Groups series into histories (timelines, in the manual), and chooses the history for a restore. `attach`, `verify` and the
+//! Groups series into timelines, and chooses the timeline for a restore. A backup run, `verify` and the
 //! restore all use this module, so they agree. Nothing here needs a key.
 //!
 //! ```text
@@ -6,7 +6,7 @@
 //!              └──────► restored                        └──────► restored
 //! one branch: a restore gives `restored`   two branches: a person must choose
 //! ```
-//! Heads of early releases state only an incarnation. Their series form one history unless they contradict
+//! Heads of early releases state only an incarnation. Their series form one timeline unless they contradict
 //! each other (docs/decisions/storage.md).
 //!
 //! If that rule ever joins two timelines, the replay detects that the rows differ from the recorded totals, and stops.
@@ -16,45 +16,45 @@ use super::lineage::{Fork, HistoryId};
 use super::name::FileName;
 use std::cmp::Reverse;
 
-/// A timeline: the series that hold the same entry at each log index, and so can fill each other's gaps.
+/// The series that hold the same entry at each log index, and so can fill each other's gaps.
 #[derive(Clone, Debug)]
 pub struct History {
-    /// The id by which an operator chooses this history.
+    /// The id by which an operator chooses this timeline.
     pub id: HistoryId,
-    /// The catalogs of the history's series, most recent first. Never empty.
+    /// The catalogs of the timeline's series, most recent first. Never empty.
     pub catalogs: Vec<Catalog>,
-    /// False if the heads state no history id, so that `id` was derived from a series.
+    /// False if the heads state no timeline id, so that `id` was derived from a series.
     is_named: bool,
 }
 
 impl History {
-    /// Returns the incarnation number that the history's heads state.
+    /// Returns the incarnation number that the timeline's heads state.
     pub fn incarnation(&self) -> u32 {
         self.catalogs[0].head.incarnation
     }
 
-    /// Returns when a restore or a quorum recovery began this history; `None` for a cluster's first history.
+    /// Returns when a restore or a quorum recovery began this timeline; `None` for a cluster's first timeline.
     pub fn began_ms(&self) -> Option<i64> {
         let first_file_ms = || self.files().map(|file| file.time_ms).min();
         self.lineage().last().map(|fork| fork.at_ms).or_else(first_file_ms).filter(|_| self.incarnation() > 1)
     }
 
-    /// Returns the time of the history's last log entry.
+    /// Returns the time of the timeline's last log entry.
     pub fn last_change_ms(&self) -> i64 {
         self.files().map(|file| file.time_ms).max().unwrap_or_default()
     }
 
-    /// Returns the periods that this history can restore without its ancestors, oldest first.
+    /// Returns the periods that this timeline can restore without its ancestors, oldest first.
     pub fn periods(&self) -> Vec<Period> {
         periods(self.files(), self.until_ms())
     }
 
-    /// Whether an operator has set this history aside on every disk or bucket that holds it.
+    /// Whether an operator has set this timeline aside on every disk or bucket that holds it.
     pub fn is_set_aside(&self) -> bool {
         self.catalogs.iter().all(|catalog| catalog.is_set_aside)
     }
 
-    /// Whether `catalog` conflicts with this history: it has another key for a node number, or other times for the same entries.
+    /// Whether `catalog` conflicts with this timeline: it has another key for a node number, or other times for the same entries.
     pub(super) fn contradicts(&self, catalog: &Catalog) -> bool {
         let theirs = &catalog.head.grant;
         let mut grants = self.catalogs.iter().map(|ours| &ours.head.grant);
@@ -62,7 +62,7 @@ impl History {
         !self.is_named && has_other_node || !self.has_consistent_times(catalog)
     }
 
-    /// Cluster time never goes back, so within one history a later entry never has an earlier time.
+    /// Cluster time never goes back, so within one timeline a later entry never has an earlier time.
     fn has_consistent_times(&self, catalog: &Catalog) -> bool {
         let mut points: Vec<_> = self.files().chain(catalog.history_files()).collect();
         points.sort_unstable_by_key(|file| (file.last, Reverse(file.time_ms)));
@@ -85,7 +85,7 @@ impl History {
         self.catalogs.iter().map(|catalog| &catalog.head.lineage[..]).find(|all| !all.is_empty()).unwrap_or_default()
     }
 
-    /// Returns the fork at which this history's lineage leaves `ancestor`; `None` if `ancestor` is not an ancestor.
+    /// Returns the fork at which this timeline's lineage leaves `ancestor`; `None` if `ancestor` is not an ancestor.
     fn departure_from(&self, ancestor: &Self) -> Option<Departure> {
         if ancestor.incarnation() >= self.incarnation() {
             return None;
@@ -104,7 +104,7 @@ impl History {
         is_ancestor.then_some(Departure { index: Some(index), known, at_ms })
     }
 
-    /// Whether `other` is an ancestor that got no further entries after this history forked from it.
+    /// Whether `other` is an ancestor that got no further entries after this timeline forked from it.
     fn continues(&self, other: &Self) -> bool {
         self.departure_from(other).is_some_and(|Departure { index, known, at_ms }| match known {
             Some(known) => other.last_index() <= known,
@@ -130,24 +130,24 @@ pub struct Gap {
     pub to_ms: i64,
 }
 
-/// Why no history was chosen.
+/// Why no timeline was chosen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Undecided {
     /// More than one branch got entries after a fork.
     Forked,
-    /// The requested id prefix matches no history, or more than one.
+    /// The requested id prefix matches no timeline, or more than one.
     NoSuchId,
 }
 
-/// All histories that were found on a set of disks and buckets.
+/// All timelines that were found on a set of disks and buckets.
 #[derive(Clone, Debug)]
 pub struct Histories(Vec<History>);
 
 impl Histories {
-    /// Groups the catalogs of one cluster into histories.
+    /// Groups the catalogs of one cluster into timelines.
     pub fn of(catalogs: impl IntoIterator<Item = Catalog>) -> Self {
         let mut catalogs: Vec<Catalog> = catalogs.into_iter().collect();
-        // Catalogs with a history id come first, so that the others can join them. Otherwise the oldest series supplies the id.
+        // Catalogs with a timeline id come first, so that the others can join them. Otherwise the oldest series supplies the id.
         catalogs.sort_by_cached_key(|one| {
             (one.head.history().is_none(), one.history_files().map(|file| file.time_ms).min(), one.head.series())
         });
@@ -174,22 +174,22 @@ impl Histories {
         Self(all)
     }
 
-    /// Returns all histories, highest incarnation first.
+    /// Returns all timelines, highest incarnation first.
     pub fn all(&self) -> &[History] {
         &self.0
     }
 
-    /// Returns the histories that a restore can choose from: those that are not set aside, and that no other history continues.
+    /// Returns the timelines that a restore can choose from: those that are not set aside, and that no other timeline continues.
     pub fn branches(&self) -> Vec<&History> {
         let is_all_aside = self.0.iter().all(History::is_set_aside);
         let in_use: Vec<&History> = self.0.iter().filter(|one| is_all_aside || !one.is_set_aside()).collect();
         in_use.iter().copied().filter(|one| !in_use.iter().any(|other| other.continues(one))).collect()
     }
 
-    /// The history whose id begins with `wanted`, or else the only branch.
+    /// The timeline whose id begins with `wanted`, or else the only branch.
     ///
     /// # Errors
-    /// No history matches, or more than one does.
+    /// No timeline matches, or more than one does.
     pub fn choose(&self, wanted: Option<&str>) -> Result<&History, Undecided> {
         let (found, why) = match wanted.map(str::to_lowercase) {
             None => (self.branches(), Undecided::Forked),
@@ -201,12 +201,12 @@ impl Histories {
         if let [history] = found[..] { Ok(history) } else { Err(why) }
     }
 
-    /// The history that holds a series.
+    /// The timeline that holds a series.
     pub(super) fn of_series(&self, series: &str) -> Option<&History> {
         self.0.iter().find(|history| history.catalogs.iter().any(|catalog| catalog.head.series() == series))
     }
 
-    /// The histories that `chosen` does not continue.
+    /// The timelines that `chosen` does not continue.
     pub fn others(&self, chosen: &History) -> Vec<&History> {
         self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }

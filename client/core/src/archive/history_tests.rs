@@ -1,4 +1,4 @@
-//! Tests which history a restore chooses, for current heads and for early heads that state only an incarnation.
+//! Tests which timeline a restore chooses, for current heads and for early heads that state only an incarnation.
 
 use super::*;
 use std::ops::RangeInclusive;

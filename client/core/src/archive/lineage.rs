@@ -1,6 +1,6 @@
-//! The identity of a history and of its ancestors, as heads state it.
+//! The identity of a timeline and of its ancestors, as heads state it.
 //!
-//! A *history* (a timeline, in the manual) is one sequence of log entries. A new cluster begins the first history. Each restore
+//! A *timeline* is one sequence of log entries. A new cluster begins the first timeline. Each restore
 //! and each quorum recovery begins another, which shares its parent's entries up to the *fork*.
 
 use super::sums::{from_hex, sha256};
@@ -9,7 +9,7 @@ use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
 use std::fmt;
 
-/// Names a history; shown in hexadecimal digits.
+/// Names a timeline; shown in hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct HistoryId([u8; 6]);
 
@@ -20,7 +20,7 @@ impl HistoryId {
         Self(std::array::from_fn(|at| digest[at]))
     }
 
-    /// Returns the id of a cluster's first history.
+    /// Returns the id of a cluster's first timeline.
     pub fn first(network: Id) -> Self {
         Self::of(network.as_bytes())
     }
@@ -32,16 +32,16 @@ impl fmt::Display for HistoryId {
     }
 }
 
-/// The point where a history branches from its parent. The parent is the history of the previous fork in a lineage.
+/// The point where a timeline branches from its parent. The parent is the timeline of the previous fork in a lineage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Fork {
-    /// The id of the new history.
+    /// The id of the new timeline.
     pub history: HistoryId,
-    /// The new history's incarnation, which is higher than that of each ancestor. Two histories can have the same incarnation.
+    /// The new timeline's incarnation, which is higher than that of each ancestor. Two timelines can have the same incarnation.
     pub incarnation: u32,
-    /// The index of the last log entry that the new history shares with its parent.
+    /// The index of the last log entry that the new timeline shares with its parent.
     pub index: u64,
-    /// When the new history began.
+    /// When the new timeline began.
     pub at_ms: i64,
     /// The parent's last entry in the copies that the restore read. A restore to an earlier time leaves the entries
     /// up to here out on purpose. Quorum recoveries do not record it, and heads of early releases lack it.

@@ -10,7 +10,7 @@
 //!       outbox/                        encrypted provisional work that the cluster lacks; no head names it
 //!       sums/                          a checksum for each file of a disk that no list names
 //! ```
-//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
+//! A location is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
 
 use plantao_message::{Phrase, Text, text};
 
@@ -96,21 +96,21 @@ pub enum Error {
         /// The reason that the drill gives.
         finding: Text,
     },
-    /// The place holds files of another cluster. Files of two clusters are never mixed.
+    /// The location holds files of another cluster. Files of two clusters are never mixed.
     #[error("{}", text!("client-archive-foreign", place))]
     Foreign {
         /// Directory or bucket.
         place: String,
     },
-    /// The place holds another history, so a restore from it would not give the cluster's state.
+    /// The location holds another timeline, so a restore from it would not give the cluster's state.
     #[error("{}", text!("client-archive-other-history", place))]
     OtherHistory {
         /// Directory or bucket.
         place: String,
-        /// The histories that the cluster's history does not continue.
+        /// The timelines that the cluster's timeline does not continue.
         histories: Vec<History>,
     },
-    /// A node or its archive was rolled back, so the node's files cannot continue the files in the place.
+    /// A node or its archive was rolled back, so the node's files cannot continue the files in the location.
     #[error("{}", text!("client-archive-rewound", place))]
     Rewound {
         /// Directory or bucket.
@@ -141,7 +141,7 @@ pub enum Error {
     Unfit {
         /// Directory or bucket.
         place: String,
-        /// The reason why the place cannot hold a copy.
+        /// The reason why the location cannot hold a copy.
         #[source]
         why: Unfit,
     },
@@ -150,7 +150,7 @@ pub enum Error {
     Node(#[from] crate::Error),
 }
 
-/// Why a place cannot hold a copy.
+/// Why a location cannot hold a copy.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages say it")]
 pub enum Unfit {

@@ -83,7 +83,7 @@ pub(super) fn compact_time(time_ms: i64) -> String {
     Timestamp::from_millisecond(time_ms).unwrap_or(Timestamp::MAX).strftime("%Y%m%dT%H%M%S%.3fZ").to_string()
 }
 
-/// The path of a chunk in a place: the same as in a node's data directory.
+/// The path of a chunk in a location: the same as in a node's data directory.
 pub fn chunk_path(id: &[u8; 32]) -> String {
     format!("chunks/{:02x}/{}", id[0], HEXLOWER.encode(id))
 }

@@ -1,4 +1,4 @@
-//! A *place* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
+//! A *location* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
 
 use super::bucket::Bucket;
 use super::disk::Disk;
@@ -56,7 +56,7 @@ pub(super) trait Backend: Files {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
     async fn remove(&self, path: &str) -> Result<(), Error>;
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error>;
-    /// Checks that the place is suitable for a copy, and locks out other writers until the result is dropped.
+    /// Checks that the location is suitable for a copy, and locks out other writers until the result is dropped.
     async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
     async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
         Ok(())
@@ -102,7 +102,8 @@ impl Place {
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }
 
-    /// Returns the error for a place without an archive. It points to a copy in a nearby folder, because people forget the path.
+    /// Returns the error for a location without an archive. It points to a copy in a nearby folder, because people forget the
+    /// path.
     pub fn has_no_archive(&self) -> Error {
         let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
         let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
@@ -112,7 +113,7 @@ impl Place {
         }
     }
 
-    /// Whether the place is a node's data directory, which has no chunk lists.
+    /// Whether the location is a node's data directory, which has no chunk lists.
     pub(super) async fn is_data_directory(&self) -> Result<bool, Error> {
         Ok(!self.is_bucket() && self.read("identity").await?.is_some())
     }
@@ -128,7 +129,7 @@ impl Place {
         Ok(self.list("outbox").await?.keys().filter(|path| path.ends_with(".request")).count())
     }
 
-    /// Whether the place is a bucket.
+    /// Whether the location is a bucket.
     pub fn is_bucket(&self) -> bool {
         names_a_bucket(&self.name)
     }
@@ -149,7 +150,7 @@ impl Place {
         self.backend.remove(path).await
     }
 
-    /// All files below a folder, by their paths in the place.
+    /// All files below a folder, by their paths in the location.
     ///
     /// # Errors
     /// The disk or bucket is unreachable, or refuses the listing.

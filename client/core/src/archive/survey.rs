@@ -9,22 +9,22 @@ use super::place::{Entry, Place};
 use super::sums::{self, from_hex};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The series that were found in a place.
+/// The series that were found in a location.
 #[derive(Debug, Default)]
 pub struct Survey {
     /// The newest readable catalog of each series; the most recent one is the last.
     pub catalogs: Vec<Catalog>,
     /// Heads that are newer than the catalog of their series and do not verify.
     pub damaged_heads: Vec<String>,
-    /// Every file of a series, by its path in the place.
+    /// Every file of a series, by its path in the location.
     pub entries: BTreeMap<String, Entry>,
 }
 
 impl Survey {
-    /// Lists a place and reads its heads.
+    /// Lists a location and reads its heads.
     ///
     /// # Errors
-    /// The place cannot be read.
+    /// The location cannot be read.
     pub async fn of(place: &Place) -> Result<Self, Error> {
         let mut entries = place.list("archive").await?;
         entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| belongs_to_series(path)));

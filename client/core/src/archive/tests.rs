@@ -56,7 +56,7 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
     (Catalog::sign_with_lengths(head, files, lengths, &signer), node)
 }
 
-/// Runs a backup as if `days` had passed since the files in the place were written.
+/// Runs a backup as if `days` had passed since the files in the location were written.
 async fn attach(
     place: &Place,
     (catalog, node): &(Catalog, Node),

@@ -14,13 +14,13 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The result of verifying a copy.
 #[derive(Debug)]
 pub struct Verification {
-    /// The most recent catalog of the place.
+    /// The most recent catalog of the location.
     pub newest: Catalog,
     /// The number of files checked.
     pub files: u64,
     /// The paths of missing or damaged files.
     pub damaged: Vec<String>,
-    /// The histories that the intact files can restore.
+    /// The timelines that the intact files can restore.
     pub histories: Histories,
     /// For each series, the number of chunks that its newest head needs and that no node could supply.
     pub missing_chunks: BTreeMap<String, u64>,
@@ -29,7 +29,7 @@ pub struct Verification {
 /// Verifies the newest head of each series, and all listed chunks. `on_file` receives the files checked and the total.
 ///
 /// # Errors
-/// The place cannot be read, has no head that verifies, or holds files of several clusters.
+/// The location cannot be read, has no head that verifies, or holds files of several clusters.
 pub async fn verify(
     place: &Place,
     recheck: Recheck,

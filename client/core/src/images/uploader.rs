@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! begin ─► send from `next` ─► … ─► finish ─┬► committed: done
-//!   ▲           │ cut                 │     └► waiting: say so, ask again
+//!   ▲           │ cut                 │     └► waiting: report it, poll again
 //!   └ closed ── status ◄──────────────┘
 //! ```
 //! The client never treats silence as an answer. An upload ends with the node's acknowledgement, a refusal, or an error

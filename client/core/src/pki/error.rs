@@ -115,7 +115,7 @@ pub enum Error {
     /// The leaf to renew is not in the index.
     #[error("{}", Phrase("client-pki-not-issued-here"))]
     NotIssuedHere,
-    /// A protected authority was opened without its passphrase.
+    /// A protected CA was opened without its passphrase.
     #[error("{}", Phrase("client-pki-locked"))]
     Locked,
     /// The passphrase is mistyped or is another cluster's recovery key, or the key file is damaged.

@@ -1,4 +1,4 @@
-//! `authority.json`, which describes the authority and lists every certificate that it issued or revoked. Each change
+//! `authority.json`, which describes the CA and lists every certificate that it issued or revoked. Each change
 //! replaces the whole file.
 
 use super::error::Error;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! jardins@centro.example:7402/<base 32 of: secret[16] | start of the node's fingerprint[16] | checksum[3]>
-//! cofre@wait=cofre.example:7402/<the same>       the node cannot be called, so the machine waits at its own address
+//! cofre@wait=cofre.example:7402/<the same>       the node cannot be called, so the server waits at its own address
 //! ```
 //! The secret yields an Ed25519 key. The node accepts that key while the operator's command runs, and only for asking to join.
 

@@ -1,10 +1,10 @@
 //! The built-in certificate authority (CA), for a cluster without its own: an offline root that signs leaf certificates.
 //!
 //! ```text
-//! <authority directory>            0700, on a machine that is no node
+//! <CA directory>                   0700, on a computer that runs no node
 //!   authority.json                 cluster, current root, every certificate issued       0600
 //!   ca.crt                         roots to trust: the current one first, then old ones
-//!   root-<fingerprint>.key         one per root; encrypted if the authority is protected 0600
+//!   root-<fingerprint>.key         one per root; encrypted if the CA is protected        0600
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
@@ -271,12 +271,12 @@ impl fmt::Debug for SignedLeaf {
     }
 }
 
-/// The authority of one cluster, opened on its directory.
+/// The CA of one cluster, opened on its directory.
 pub struct Authority {
     directory: PathBuf,
     cluster: Slug,
     roots_pem: String,
-    /// `None` while a protected authority is locked.
+    /// `None` while a protected CA is locked.
     issuer: Option<Issuer<'static, KeyPair>>,
     root: Fingerprint,
     next_root: Option<Fingerprint>,
@@ -299,7 +299,7 @@ impl Authority {
         Self::create_with(cluster, directory, None, now)
     }
 
-    /// As [`Self::create`]. With a passphrase the authority is *protected*: no root key is ever written in clear.
+    /// As [`Self::create`]. With a passphrase the CA is *protected*: no root key is ever written in clear.
     pub fn create_with(
         cluster: &Slug,
         directory: &Path,
@@ -319,7 +319,7 @@ impl Authority {
         Self::open_with(directory, passphrase)
     }
 
-    /// Opens the authority in `directory`.
+    /// Opens the CA in `directory`.
     pub fn open(directory: &Path) -> Result<Self, Error> {
         Self::open_with(directory, None)
     }

@@ -1,4 +1,4 @@
-//! Certificate requests (PKCS #10) and the authority's answers to them. The private key never leaves the machine that
+//! Certificate requests (PKCS #10) and the CA's answers to them. The private key never leaves the computer that
 //! made it. The request carries the public key and proves that the requester has the private one.
 
 use super::Issued;

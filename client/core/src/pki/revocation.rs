@@ -1,4 +1,4 @@
-//! Revokes certificates in the authority's ledger, and signs the revocation lists that nodes read. One file holds a
+//! Revokes certificates in the CA's ledger, and signs the revocation lists that nodes read. One file holds a
 //! list for each root whose key is present, and all of them have the same number. An entry leaves the list when its
 //! certificate expires.
 
@@ -31,7 +31,7 @@ pub enum RevocationReason {
     KeyCompromise,
     /// Another certificate has replaced this certificate.
     Superseded,
-    /// The machine or program is not used any more.
+    /// The server or program is not used any more.
     CessationOfOperation,
     /// The certificate's holder has left or changed places.
     AffiliationChanged,

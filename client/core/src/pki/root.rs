@@ -1,4 +1,4 @@
-//! Roots: their certificates in a bundle, and their keys in the authority's directory.
+//! Roots: their certificates in a bundle, and their keys in the CA's directory.
 
 use super::vault::{self, Passphrase};
 use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, seconds, serial};

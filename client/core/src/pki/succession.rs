@@ -28,10 +28,10 @@ pub struct Predecessor {
 }
 
 impl Authority {
-    /// Makes a protected successor in `directory`. The index is written last, so a crash leaves no authority.
+    /// Makes a protected successor in `directory`. The index is written last, so a crash leaves no CA.
     ///
     /// # Errors
-    /// [`Error::AlreadyExists`] if the directory holds an authority; [`Error::RootMissing`] if the bundle has no trusted root.
+    /// [`Error::AlreadyExists`] if the directory holds a CA; [`Error::RootMissing`] if the bundle has no trusted root.
     pub fn succeed(
         former: &Predecessor,
         directory: &Path,

@@ -313,7 +313,7 @@ pub fn channel_by(dial: Dial, address: &str, options: &ChannelOptions) -> Result
 /// A connection after its handshake.
 pub type ClientConnection = Guarded<TlsStream<Stream>>;
 
-/// Opens a TLS connection to `target` without starting HTTP/2, for a tool that speaks HTTP/2 itself.
+/// Opens a TLS connection to `target` without starting HTTP/2, for a program that speaks HTTP/2 itself.
 ///
 /// # Errors
 /// See [`ConnectError`].

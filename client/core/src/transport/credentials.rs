@@ -146,7 +146,7 @@ pub struct CredentialsPaths {
 }
 
 impl CredentialsPaths {
-    /// `<name>.crt`, `<name>.key` and `ca.crt` in one directory, as the built-in authority writes them.
+    /// `<name>.crt`, `<name>.key` and `ca.crt` in one directory, as the built-in CA writes them.
     pub fn in_directory(directory: &Path, name: &str) -> Self {
         Self {
             certificate: directory.join(format!("{name}.crt")),

@@ -55,7 +55,7 @@ impl Distrust {
     }
 }
 
-/// Whether a TLS connection failed because no known authority has issued the server's certificate.
+/// Whether a TLS connection failed because no known CA has issued the server's certificate.
 pub fn is_unknown_issuer(error: &std::io::Error) -> bool {
     let tls = error.get_ref().and_then(|inner| inner.downcast_ref());
     matches!(tls, Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)))

@@ -10,7 +10,7 @@ use std::fmt;
 /// X.520 `description`.
 pub(crate) const DESCRIPTION: [u64; 4] = [2, 5, 4, 13];
 
-/// Properties that the authority gave a certificate.
+/// Properties that the CA gave a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Marks {
     /// A leased certificate lasts as long as its root, and nodes accept it only while the replicated state admits it.

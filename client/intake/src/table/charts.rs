@@ -84,7 +84,7 @@ pub(super) struct Visit {
     pub(super) remarks: String,
     pub(super) is_deleted: bool,
     text: String,
-    /// The text of the [first reading](Record::first_reading).
+    /// The text of the [legacy text](Record::first_reading).
     first_reading: String,
     /// The image paths that a packed text names.
     images: Vec<String>,
@@ -123,7 +123,7 @@ impl Visit {
         Ok(Self { text, first_reading, images, ..Self::default() })
     }
 
-    /// The first reading decides, because the answer shapes the row's other records too.
+    /// The legacy text decides, because the answer shapes the row's other records too.
     pub(super) fn has_content(&self) -> bool {
         !self.first_reading.is_empty() || !self.title.is_empty() || !self.images.is_empty()
     }
@@ -173,7 +173,7 @@ impl Visit {
             };
             fields.give(Phase::Records, Ok(Item::Record(record)));
         } else if first_reading.is_some() || entities::decode_document(&document).is_some() {
-            // A file is identified by its bytes, so the right text would enter the chart beside the first reading.
+            // A file is identified by its bytes, so the right text would enter the chart beside the legacy text.
             fields.give(Phase::Records, Err(Fault::FormattedText.into()));
         } else {
             document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));

@@ -7,7 +7,7 @@ use super::packed::{PICTURE, Reading, lines};
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
 /// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
 const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
-/// The full reading also drops these, which Word and web editors write.
+/// The full text also drops these, which Word and web editors write.
 const EDITOR_TAGS: &str = "!doctype meta link o:p ![if ![endif] figure col colgroup tfoot";
 /// The beginning and the end of each part that a browser does not show.
 const UNSHOWN: [(&str, &str); 3] = [("!--", "-->"), ("head>", "</head>"), ("style", "</style>")];
@@ -78,7 +78,7 @@ struct Layout {
     grid: Grid,
     /// An item has its marker and no text yet, so a paragraph begins no new line.
     awaits_text: bool,
-    /// The note is too large for a record. It becomes a file, which keeps its pictures and the bytes of its first reading.
+    /// The note is too large for a record. It becomes a file, which keeps its pictures and the bytes of its legacy text.
     is_file: bool,
 }
 
@@ -89,7 +89,7 @@ struct List {
 }
 
 impl Layout {
-    /// Follows a tag in lower case. Returns `false` if the full reading treats that tag as the first reading does.
+    /// Follows a tag in lower case. Returns `false` if the full text and the legacy text treat that tag alike.
     fn follow(&mut self, tag: &str, plain: &mut String) -> bool {
         match tag.split([' ', '\r', '\n']).next().unwrap_or_default() {
             "ol" | "ul" => self.lists.push(List::new(tag)),

@@ -14,7 +14,7 @@ pub(super) const PICTURE: &str = "[imagem não importada]";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reading {
-    /// The [first reading](crate::Record::first_reading), which must never change.
+    /// The [legacy text](crate::Record::first_reading), which must never change.
     First,
     Full,
 }
@@ -39,7 +39,7 @@ pub(super) fn names(cell: &str) -> String {
 /// A cell as plain text.
 pub(super) struct Plain {
     pub(super) text: String,
-    /// The text of the [first reading](crate::Record::first_reading).
+    /// The text of the [legacy text](crate::Record::first_reading).
     pub(super) first_reading: String,
 }
 

@@ -12,7 +12,7 @@ const COLUMNS_MAX: usize = 63;
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 /// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
 const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
-/// The control words that the [first reading](crate::Record::first_reading) leaves out.
+/// The control words that the [legacy text](crate::Record::first_reading) leaves out.
 #[rustfmt::skip]
 const SIGNS: [(&str, char); 15] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
@@ -59,7 +59,7 @@ pub(super) fn text(cell: &str) -> Option<Result<Plain, Fault>> {
     }))
 }
 
-/// Returns the plain text, and whether it has something that the first reading leaves out.
+/// Returns the plain text, and whether it has something that the legacy text leaves out.
 fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     let (mut plain, mut differs) = (String::new(), false);
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
@@ -153,7 +153,7 @@ fn read(mut rest: &str, reading: Reading) -> Result<(String, bool), Fault> {
     if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
 }
 
-/// Adds what a control word shows beyond the first reading, and returns whether it shows anything.
+/// Adds what a control word shows beyond the legacy text, and returns whether it shows anything.
 fn add_sign(plain: &mut String, word: &str) -> bool {
     match word {
         // Word writes a picture twice, the second time for older readers.

@@ -129,7 +129,7 @@ impl Persona<'_> {
         self.name().contains(' ') && self.against(other).name >= Some(Likeness::Shorter)
     }
 
-    /// Converts the persona for display to the user who decides. The name has lost its accents.
+    /// Converts the identity for display to the user who decides. The name has lost its accents.
     pub(super) fn shown(&self) -> Person {
         let Numbers { cpf, birth, .. } = self.numbers;
         let birth_date =

@@ -5,7 +5,8 @@
 //! log ─► snapshots found ─► state opened ─► rows and newest snapshot read
 //!          in time ─────► Raft
 //!          still at it ─► Raft, which applies nothing ─┬► verified: it applies, and may lead
-//!                                                      └► others than were written: Raft stops, they are rebuilt, it starts again
+//!                                                      └► not as they were written: Raft stops, they are rebuilt, it starts
+//! again
 //! ```
 
 use super::opening::owner;

@@ -3,8 +3,9 @@
 //! (docs/decisions/storage.md).
 //!
 //! ```text
-//! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long
-//! read    places ─► sources: verified, opened ─► replay: snapshot + domain::apply ─► key_files: put back ─► erasures
+//! write   log, rows ─► patient_keys: taken out ─► content ─► series: encrypted, listed, signed
+//!         archiver decides when to write, and retention how long the files stay
+//! read    places ─► sources: verified, decrypted ─► replay: snapshot + domain::apply ─► key_files: put back ─► erasures
 //! ```
 
 mod archiver;

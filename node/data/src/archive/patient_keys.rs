@@ -1,8 +1,8 @@
 //! Keeps the keys that the cluster may destroy out of archived snapshots and entries: patients' keys, and the key of a former
-//! epoch. Those files never change, so a key inside them could not be erased. A placeholder (`stand_in`) replaces each key.
+//! epoch. Those files never change, so a key inside them could not be erased. A placeholder replaces each key.
 //!
 //! ```text
-//! stand-in = the wrapped key with the frame "PLTK" | digest of the key's row
+//! placeholder = the wrapped key with the frame "PLTK" | digest of the key's row
 //! ```
 //! No rule decrypts a frame, so replay works with placeholders. The digest is the row's share of the state's content digest, so a
 //! replay can check its rows against the node's even if a key is gone.

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! BeginDrill in the log ─► disaster: the surviving files ─► child process: restore, start a node, read samples
-//!                       ─► judge: compare with the network ─► EndDrill in the log           schedule: monthly, by itself
+//!                       ─► measure: compare with the cluster ─► EndDrill in the log           schedule: monthly, by itself
 //! ```
 //! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.
 

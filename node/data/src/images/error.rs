@@ -1,4 +1,4 @@
-//! Errors of uploading and reading images. [`plantao_node_services::api`] turns them into gRPC statuses.
+//! Errors of uploading and reading images. The gRPC service turns them into gRPC statuses.
 
 use crate::requests;
 use plantao_domain::{Rejection, ViewFault};

@@ -1,17 +1,17 @@
 //! Receives images and documents from clients, replicates them and serves them.
 //!
 //! ```text
-//! api ─► upload (begin, take, finish) ─► session ─► copies ─► feeders ─► local directory, peers
+//! rpc ─► upload (begin, take, finish) ─► session ─► copies ─► feeders ─► local directory, peers
 //!                                          └► commit in the log, once two sites have each part ─► acknowledged
-//!        └► single_call_upload, resume (earlier tries), sites (other nodes, further copies), thumbnails
-//! api ─► read, verify ─► local directory, else a node of this site, else others, hedged ─► verified, opened, healed
-//! api ─► waiting: the outbox of a unit that is cut off ─► upload, when the link is back
-//! api ─► repositories: files of restic, acknowledged from this disk ─► keeping fetches them on the other nodes
+//!        └► single_call, resume (earlier tries), sites (other nodes, further copies), thumbnails
+//! rpc ─► read, verify ─► local directory, else a node of this site, else others, hedged ─► verified, opened, healed
+//! rpc ─► provisional: the outbox of a unit that is cut off ─► upload, when the link is back
+//! restic's files (`computers`): acknowledged from this disk ─► maintenance fetches them on the other nodes
 //! peer plane ─► local (receipts of a registered directory only)
 //! ```
 //! Acknowledging a chunk only tells the client to send the next one. The node acknowledges an image after it has
 //! applied the commit, which needs receipts from two sites for every part. Other modules define what an image is
-//! (`domain::images`), the chunk files (`chunks`) and the client protocol (`api`).
+//! (`domain::images`), the chunk files (`chunks`) and the client protocol (`service`).
 
 pub mod bandwidth;
 pub mod chunk_service;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! upload ─► known here? ─► session
-//!             └ no: of its row ─► notes of all placed nodes ─► chunks without a gap, each read, opened and hashed ─► next
+//!             └ no: read its row ─► notes of all placed nodes ─► chunks without a gap, each read, decrypted and hashed ─► next
 //! ```
 //! Notes only say where to look. The node reuses a chunk only after it has verified the bytes.
 

@@ -1,4 +1,4 @@
-//! The result of a proof, as plain values. `admin::proof::convert` turns it into protobuf messages.
+//! The result of a proof, as plain values. `convert` turns it into protobuf messages.
 
 use super::safety::{Place, Safety, Verdict};
 use plantao_domain::{ChunkId, ImageId, NodeId};

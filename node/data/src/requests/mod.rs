@@ -2,9 +2,9 @@
 //! for the audit trail.
 //!
 //! ```text
-//! write: Draft ─► rights ─► seal ─► Envelope ─► forward to the leader ─► Outcome
+//! write: Draft ─► rights ─► encrypt ─► Envelope ─► forward to the leader ─► Outcome
 //!        a unit that is cut off: Draft ─► forecast ─► outbox (`outbox`)
-//! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► open ─► answer
+//! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► decrypt ─► answer
 //! ```
 //! Content is decrypted only here. No service writes a row, and none reads encrypted bytes.
 

@@ -1,7 +1,7 @@
 //! Cuts a node of a local cluster off, as the loss of its unit's internet link would.
 //!
-//! A relay takes the node's peer address on 127.0.0.1, and the node listens behind it on 127.0.0.2. Neither the members'
-//! addresses nor any file changes, so the same directory also runs without relays.
+//! A proxy takes the node's peer address on 127.0.0.1, and the node listens behind it on 127.0.0.2. Neither the members'
+//! addresses nor any file changes, so the same directory also runs without proxies.
 
 use super::links::{Links, Route};
 use super::{Error, LocalNetwork};
@@ -10,7 +10,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 const BEHIND_RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 impl LocalNetwork {
-    /// Puts a relay in front of each node that starts afterwards. Call this while no node runs.
+    /// Puts a proxy in front of each node that starts afterwards. Call this while no node runs.
     pub fn use_relays(&mut self) {
         self.links.get_or_insert_default();
     }
@@ -51,7 +51,7 @@ impl LocalNetwork {
         links.relay(route).map(drop).map_err(Error::Relay)
     }
 
-    /// Starts the node's relay if it needs one, and returns the setting that moves the node behind the relay.
+    /// Starts the node's proxy if it needs one, and returns the setting that moves the node behind the proxy.
     pub(super) fn move_behind_relay(&mut self, at: usize) -> Result<Option<String>, Error> {
         let Some(links) = &self.links else { return Ok(None) };
         let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;

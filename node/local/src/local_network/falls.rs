@@ -1,4 +1,4 @@
-//! Detects nodes that *fall*, which means that their process exits although this crate did not stop it.
+//! Detects nodes that crash, which means that their process exits although this crate did not stop it.
 
 use super::process::Running;
 use super::{Error, LocalNetwork};

@@ -105,7 +105,7 @@ pub struct Endpoints {
     /// The address for other nodes.
     pub peer: SocketAddr,
     pub metrics: SocketAddr,
-    /// The address that other nodes call: `peer`, or a relay in front of it.
+    /// The address that other nodes call: `peer`, or a proxy in front of it.
     pub called_at: SocketAddr,
 }
 

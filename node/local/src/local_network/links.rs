@@ -1,9 +1,9 @@
-//! Relays between nodes, which cut or delay a link without any privilege.
+//! Proxies between nodes, which cut or delay a link without any privilege.
 //!
 //! ```text
-//! other nodes ─► relay, at the address that the cluster knows ─► the node's peer port
+//! other nodes ─► proxy, at the address that the cluster knows ─► the node's peer port
 //! ```
-//! All nodes share one machine, so a relay identifies a caller by the process that owns the other end of the connection
+//! All nodes share one machine, so a proxy identifies a caller by the process that owns the other end of the connection
 //! (`/proc/net/tcp` gives the socket's inode, `/proc/<pid>/fd` its owner). Linux only, as the daemon is. A tunnel also runs over
 //! such connections, so a node whose links are all cut has no way around them.
 
@@ -26,7 +26,7 @@ const REFUSAL_PAUSE: Duration = Duration::from_millis(200);
 #[derive(Debug, Default)]
 pub struct Links(Mutex<State>);
 
-/// The two ends that one relay connects.
+/// The two ends that one proxy connects.
 #[derive(Clone, Debug)]
 pub struct Route {
     /// The node to which every connection is attributed. If `None`, the calling process identifies the node.
@@ -51,7 +51,7 @@ struct State {
 }
 
 impl Links {
-    /// Starts a relay that runs until the process ends, and returns its address.
+    /// Starts a proxy that runs until the process ends, and returns its address.
     pub fn relay(self: &Arc<Self>, route: Route) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind(route.listen)?;
         let (address, links) = (listener.local_addr()?, Arc::clone(self));

@@ -41,7 +41,7 @@ impl Node {
         self.endpoints.admin.to_string()
     }
 
-    /// The `host:port` on which the node itself listens for peers, behind any relay.
+    /// The `host:port` on which the node itself listens for peers, behind any proxy.
     pub fn peer(&self) -> String {
         self.endpoints.peer.to_string()
     }

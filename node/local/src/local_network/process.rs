@@ -39,7 +39,7 @@ pub struct Ready {
     pub peer: String,
 }
 
-/// In a node of a local cluster, lets the process that started it see its sockets, which a relay needs to identify callers. Does
+/// In a node of a local cluster, lets the process that started it see its sockets, which a proxy needs to identify callers. Does
 /// nothing in any other node, or under root, who sees those sockets anyway.
 ///
 /// # Errors

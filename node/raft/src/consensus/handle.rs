@@ -2,7 +2,7 @@
 //! state machine interprets the commands.
 //!
 //! ```text
-//! propose ─► bound ─► whole? ─► leads? ─► stamp ─► openraft ─► log on a majority ─► applied here ─► outcome
+//! propose ─► in-flight limit ─► valid? ─► leader? ─► stamp ─► openraft ─► log on a majority ─► applied here ─► outcome
 //! ```
 
 use plantao_message::{Phrase, text};

@@ -6,7 +6,7 @@
 //! write: forward ─► proposal_batch ─► the leader's handle ─► adapter: log ─► peers ─► state machine ─► domain::apply
 //! read:  forward ─► read_index ─► wait until that index is applied
 //! ```
-//! `leadership`, `links`, `time` and `identity` keep that path working on real machines.
+//! `leadership`, `hello`, `links`, `disk`, `time` and `identity` keep that path working on real servers.
 
 mod adapter;
 mod assurance;

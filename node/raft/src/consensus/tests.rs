@@ -218,7 +218,7 @@ async fn leadership_is_transferred_only_to_an_eligible_voter() {
     cluster.stop_all().await;
 }
 
-/// Retries a transfer after `NotLeader`. On a busy machine a leader may briefly lose its majority and report that it does not
+/// Retries a transfer after `NotLeader`. On a busy host a leader may briefly lose its majority and report that it does not
 /// lead.
 async fn transfer_while_leading(leader: &Consensus, to: u64) -> Result<(), TransferError> {
     loop {

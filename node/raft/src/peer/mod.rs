@@ -1,4 +1,4 @@
-//! The peer plane: the services that nodes call on each other. Each service checks the call at the gate, converts it,
+//! The peer plane: the services that nodes call on each other. Each service authorizes the call, converts it,
 //! and hands it to `consensus`. The services decide nothing.
 
 pub mod forward_service;

@@ -1,7 +1,7 @@
 //! A temporary relay that replaces a lost relay node until its successor has joined. It has no log, no rows and no vote.
 //!
 //! ```text
-//! units ── control connections and Hellos, as to the hub ──► stand-in ── copies bytes between units, and for operators
+//! units ── control connections and Hellos, as to the lost relay ──► temporary relay ── copies bytes for units and operators
 //! ```
 //! The temporary relay uses a short-lived certificate with the lost relay's id, so the units need no change. Its Hello reports no
 //! links, and nodes try such a member as a relay to every other. It serves no Raft calls, so it counts towards no majority.

@@ -3,8 +3,8 @@
 //! once.
 //!
 //! ```text
-//! accept ─┬► room for a connection? share of its address? ─► handshake ≤ 5 s ─┬► share of its identity? ─► tonic
-//! Inlet ──┘                                                                   └► asks for a tunnel ─► `tunnels`
+//! accept ─┬► room for a connection? quota of its address? ─► handshake ≤ 5 s ─┬► quota of its identity? ─► tonic
+//! tunnel ─┘                                                                   └► asks for a tunnel ─► `tunnels`
 //! ```
 
 use super::plane::Plane;
@@ -152,7 +152,7 @@ pub struct Acceptor {
 pub struct ConnectionSender(mpsc::Sender<Stream>);
 
 impl ConnectionSender {
-    /// An inlet, and the queue in which its connections arrive.
+    /// Creates a sender, and the queue in which its connections arrive.
     pub fn new() -> (Self, mpsc::Receiver<Stream>) {
         let (inlet, queue) = mpsc::channel(READY_MAX);
         (Self(inlet), queue)
@@ -185,7 +185,7 @@ impl Acceptor {
         Ok(Self { listener, local_addr, options, tls, meter, inlet, from_inlet, tunnels: None })
     }
 
-    /// Returns the inlet for connections that do not come through the port.
+    /// Returns the sender for connections that do not come through the port.
     pub fn inlet(&self) -> ConnectionSender {
         self.inlet.clone()
     }
@@ -381,7 +381,7 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
     }
 }
 
-/// The next connection from the port or from the inlet. Cancel safe.
+/// Waits for the next connection from the port or from a [`ConnectionSender`]. Cancel safe.
 async fn next(listener: &Listener, from_inlet: &mut mpsc::Receiver<Stream>) -> io::Result<(Stream, SocketAddr)> {
     tokio::select! {
         biased;

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! files ─► TlsReloader ─┬► ServerTls ─► Acceptor ─► TlsConnection ─► tonic server(plane) ─► PlaneLayer ─► services
-//!                       └► ClientTls ─► PeerChannels: one connection per (node, lane) ─► Tunnels: which way
+//!                       └► ClientTls ─► PeerChannels: one connection per (node, lane) ─► Tunnels: the route
 //! ```
 //! Every listener uses TLS. A caller's identity comes only from its certificate, is parsed once per connection, and
 //! travels with each request as [`PeerIdentity`]. `domain::access` decides what the caller may do inside its plane.

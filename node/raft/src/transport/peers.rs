@@ -1,5 +1,5 @@
 //! Channels to other nodes, with one connection per lane, so that one kind of traffic never waits behind another. Each
-//! channel expects one node number in TLS, so it detects an address that now belongs to another machine before any Raft
+//! channel expects one node number in TLS, so it detects an address that now belongs to another server before any Raft
 //! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::send_to`] records where it was
 //! found.
 
@@ -19,7 +19,7 @@ use tonic::transport::Channel;
 
 /// Every lane's ping timeout allows for a round trip of this length, even if a packet is lost.
 const PING_ROUND_TRIP_MAX: Duration = Duration::from_millis(300);
-/// Window and send buffer of a thin lane; the system doubles the latter for its own bookkeeping.
+/// Window and send buffer of the capped lane; the system doubles the latter for its own bookkeeping.
 const THIN_BYTES: u32 = 64 << 10;
 
 /// The kind of traffic that a connection carries.

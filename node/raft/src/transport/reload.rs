@@ -2,8 +2,8 @@
 //! files completely before it swaps anything. Bad files change nothing, and it reports them until they are fixed.
 //!
 //! ```text
-//! every few seconds:  certificate, key, roots ─► good and new? ─► swapped together    ┐ each keeps what is in use
-//!                     revocation list ─► of our roots, of now, not older? ─► in force ┘ when its new file is bad
+//! every few seconds:  certificate, key, roots ─► valid and new? ─► swapped together   ┐ each keeps what is in use
+//!                     revocation list ─► trusted, current, not older? ─► in force     ┘ when its new file is bad
 //! ```
 
 use super::system_time;

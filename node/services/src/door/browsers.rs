@@ -20,7 +20,7 @@ pub(crate) const USE_NOTED_EVERY: Duration = Duration::from_secs(10 * 60);
 /// Why a browser asks for admission.
 #[derive(Clone, Copy)]
 pub(crate) enum Knock<'a> {
-    /// The browser has given its unit's web app up, or works through the gateway already.
+    /// The browser has given up on its unit's web app, or works through the gateway already.
     Ordinary,
     /// The web app's answer is only late. The browser comes from the public address of the nodes `beside`.
     Early { beside: &'a [u64] },

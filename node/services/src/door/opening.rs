@@ -196,7 +196,7 @@ impl Door {
         Ok(account)
     }
 
-    /// Builds the open gateway that `wish` asks for, without ordering a new certificate yet.
+    /// Builds the requested gateway, without ordering a new certificate yet.
     async fn draft(&self, before: &Draft, account: Option<&Account>, wish: Wish) -> Result<Draft, Obstacle> {
         let (Wish { name, ports, source }, mut next) = (wish, before.clone());
         account.into_iter().for_each(|account| next.adopt(account));

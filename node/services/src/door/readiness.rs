@@ -153,7 +153,8 @@ impl Door {
         Ok(units.iter().map(|one| of(one.id, &one.member.name)).collect())
     }
 
-    /// Returns for each unit whether its staff could go on. A closed gateway is a limit of the claim, and has no such results.
+    /// Returns for each unit whether its staff could fail over. A closed gateway is a limit of the claim, and has no such
+    /// results.
     pub(crate) fn check_staff(&self) -> Result<Vec<Finding>, Error> {
         let result = |unit: Readiness| {
             let finding = match unit.lack {

@@ -1,4 +1,4 @@
-//! Each unit probes an open gateway every hour. The code calls a probe a visit.
+//! Each unit probes an open gateway every hour.
 
 use super::{Door, Open, caa};
 use crate::monitoring::signs::Sign;

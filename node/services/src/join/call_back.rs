@@ -1,9 +1,9 @@
-//! Checks that the cluster can reach a new node, before the node spends its join token. The new node sends a random nonce, the
-//! `word`, to any caller of its peer port. A member that reads the same nonce there has reached the right server. No secret is
+//! Checks that the cluster can reach a new node, before the node spends its join token. The new node sends a random nonce
+//! to any caller of its peer port. A member that reads the same nonce there has reached the right server. No secret is
 //! exchanged.
 //!
 //! ```text
-//! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
+//! new node: listens on listen.peer ─► CallBack(peer_address, nonce) ─► member: connects there, reads ─► the same nonce?
 //! ```
 //! The request needs a token or an invitation, because the member connects to any address that the request names.
 

@@ -3,7 +3,7 @@
 //! ```text
 //! node without a majority ── was I removed? ──► a member that it knows, by TLS
 //!        stops, locks itself  ◄── yes ──────────┘
-//!                          ── closed ──────────► the board
+//!                          ── locked ──────────► a posted fact
 //! ```
 //! The node itself asks, so this works behind NAT and at any later time, and no incoming call can lock a node. Its certificate is
 //! revoked by then, so it authenticates with a farewell key that it posted while it was a member.

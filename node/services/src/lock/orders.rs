@@ -148,7 +148,7 @@ impl Locks {
         Ok(ledgers)
     }
 
-    /// Returns the orders about `unit`, merged from this node's book and the replicated rows.
+    /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
     pub(crate) fn orders_of(&self, unit: NodeId) -> Result<Orders, ViewFault> {
         if let Some(row) = lock(self.view(), unit)? {
             self.0.book.peek(|book| book.ledgers.entry(unit).or_default().follow(row.lock.key.0, row.order));

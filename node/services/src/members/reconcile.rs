@@ -147,7 +147,7 @@ impl Members {
         Ok((command, Forecast { version: layout.version, verdict, answering }))
     }
 
-    /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters are no spares, and the
+    /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters do not count, and the
     /// `units` can write for a patient.
     pub(crate) fn check_absence(
         &self,

@@ -8,11 +8,11 @@ use plantao_domain::{ClusterTime, CopyId, NodeId, View, rows};
 use plantao_node_data::requests::Error;
 
 pub(crate) const HOUR_MS: i64 = DAY_MS / 24;
-/// A disk that is attached once a month is never overdue.
+/// A disk that gets a backup once a month is never overdue.
 const DISK_AGE_MS_MAX: i64 = 31 * DAY_MS;
 /// A timer feeds a bucket daily. The e-mail about one that stopped arrives within two days.
 const BUCKET_AGE_MS_MAX: i64 = 46 * HOUR_MS;
-/// Longer than a night at the clinic.
+/// A disk may stay plugged in overnight, but no longer.
 const PLUGGED_MS_MAX: i64 = 20 * HOUR_MS;
 /// Every fourth weekly backup restores on trial, also if it comes a day early.
 const TRIAL_EVERY_MS: i64 = 27 * DAY_MS;
@@ -43,15 +43,15 @@ kinds! {
     BUCKET_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::TRIAL };
 }
 
-/// A copy at one moment.
+/// A copy of the archive, as of `now`.
 pub(crate) struct Backup {
     pub(crate) id: CopyId,
     pub(crate) row: CopyRow,
     now: ClusterTime,
     incarnation: u32,
-    /// The format level has room for trials and repairs in the row.
+    /// Whether the format level lets the row record trials and repairs.
     records_checks: bool,
-    /// The row came from a backup, so the copy may have been updated later, also for another paper.
+    /// The row came from a backup, so the copy may have been updated later, possibly for another recovery key.
     pub(crate) predates_restore: bool,
 }
 
@@ -79,13 +79,14 @@ impl Backup {
         self.row.content.place.strip_suffix("/.").unwrap_or(&self.row.content.place)
     }
 
-    /// What a warning calls it. Disks that take turns at one path are separate incidents, and the operator must know which one is meant.
+    /// Returns the copy's name in warnings. Disks that alternate at one path are separate incidents, so the name tells them
+    /// apart.
     pub(crate) fn called(&self, all: &[Self]) -> String {
         let is_ambiguous = all.iter().any(|other| other.id != self.id && other.place() == self.place());
         if is_ambiguous || self.row.name().is_some() { self.row.label(self.id) } else { self.place().to_owned() }
     }
 
-    /// Returns what speaks against restoring from it. The first finding explains the others.
+    /// Returns the reasons why a restore from this copy could fail. The first finding explains the others.
     pub(crate) fn faults(&self, name: &str) -> Vec<Finding> {
         let (hours, days, missing) = (self.age_ms() / HOUR_MS, self.age_ms() / DAY_MS, self.row.content.missing_chunks);
         let late = self.is_overdue().then(|| match self.kind() {
@@ -99,7 +100,7 @@ impl Backup {
         faults.into_iter().map(|fault| fault.about(0, name)).collect()
     }
 
-    /// Returns the finding that no recent trial has restored it. A trial is a task only where the cluster would record it.
+    /// Returns the finding that no recent trial has restored this copy. A trial is a task only where the cluster would record it.
     pub(crate) fn untried(&self, name: &str) -> Finding {
         let (place, copy) = (shell_word(self.place()), self.short_id());
         match self.kind().filter(|_| self.records_checks) {
@@ -121,7 +122,7 @@ impl Backup {
         self.now.millis() > self.due_ms()
     }
 
-    /// When its next update is due at the latest.
+    /// Returns the deadline of the copy's next update.
     pub(crate) fn due_ms(&self) -> i64 {
         self.row.seen_at.millis()
             + if self.kind() == Some(CopyKind::Bucket) { BUCKET_AGE_MS_MAX } else { DISK_AGE_MS_MAX }
@@ -136,13 +137,13 @@ impl Backup {
         self.row.plugged_into.filter(|_| self.is_automatic())
     }
 
-    /// For how long its disk has stayed in a unit's server, if that is too long.
+    /// Returns how long the disk has been plugged into a unit's server, if that exceeds the limit.
     pub(crate) fn plugged_too_long_ms(&self) -> Option<i64> {
         let since = self.plugged_into().and(self.row.connected_since)?;
         Some(self.now.millis() - since.millis()).filter(|ms| *ms > PLUGGED_MS_MAX)
     }
 
-    /// Whether it is a disk that was not seen to leave since its last backup. Memory and internal disks never leave.
+    /// Whether the copy is a disk that was not unplugged since its last backup. RAM disks and internal disks never are.
     pub(crate) fn is_plugged_in(&self) -> bool {
         match self.kind() {
             Some(CopyKind::Disk) => self.row.connected_since.is_some(),
@@ -150,7 +151,7 @@ impl Backup {
         }
     }
 
-    /// Whether there is evidence that it is out of the reach of ransomware. Every backup to a bucket checks its lock.
+    /// Whether there is evidence that the copy is out of the reach of ransomware. Every backup to a bucket checks its lock.
     pub(crate) fn is_offline(&self) -> bool {
         match self.kind() {
             Some(CopyKind::Folder | CopyKind::Share) => false,
@@ -163,7 +164,7 @@ impl Backup {
         Some(self.now.millis() - self.row.checks?.tried_at?.millis())
     }
 
-    /// The age of its last trial restore, unless that is too old to count.
+    /// Returns the age of the last trial restore, unless that trial is too old to count.
     pub(crate) fn recent_trial_age_ms(&self) -> Option<i64> {
         let is_bucket = self.kind() == Some(CopyKind::Bucket);
         let age_ms_max = if is_bucket { BUCKET_TRIAL_AGE_MS_MAX } else { TRIAL_EVERY_MS + DISK_AGE_MS_MAX };
@@ -180,7 +181,7 @@ impl Backup {
             || self.trial_age_ms().is_none_or(|age_ms| age_ms >= TRIAL_EVERY_MS)
     }
 
-    /// Whether its last backup was complete, and a recent trial has restored from it.
+    /// Whether the copy's last backup was complete, and a recent trial has restored from it.
     pub(crate) fn is_restorable(&self) -> bool {
         self.row.failure.is_none() && self.row.content.missing_chunks == 0 && self.recent_trial_age_ms().is_some()
     }
@@ -196,7 +197,7 @@ mod tests {
         ClusterTime::saturating_from_millis(hours * HOUR_MS)
     }
 
-    /// Attached at hour 100.
+    /// Builds a copy whose last backup ran at hour 100.
     fn backup(place: &str, now: i64, change: impl FnOnce(&mut CopyRow)) -> Backup {
         let period = Interval { start: hour(0), end: hour(100) };
         let mut row = CopyRow::new(CopyContent { place: place.into(), period, bytes: 1, missing_chunks: 0 }, hour(100));

@@ -11,15 +11,15 @@ use std::collections::BTreeSet;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Fact {
-    /// Its `outbox.accept_for`, in milliseconds.
+    /// The node's `outbox.accept_for`, in milliseconds.
     Term(NodeId),
-    /// The fingerprint of the key with which it asks whether it was removed.
+    /// The fingerprint of the key with which the node asks whether it was removed.
     FarewellKey(NodeId),
-    /// The same fingerprint, once it has confirmed that it has closed.
+    /// The same fingerprint, once the removed node has confirmed that it has locked itself.
     Closed(NodeId),
-    /// The address of its page, and after a space the former one.
+    /// The address of the node's web app, then a space and the former address.
     Page(NodeId),
-    /// Set if a thief would take its router along.
+    /// Set if a thief could take the node's router along.
     PortableRouter(NodeId),
     /// The checksum of the inventory on the printed runbooks.
     Printed,
@@ -41,12 +41,12 @@ impl Fact {
         }
     }
 
-    /// With the time of its last change.
+    /// Returns the fact and the time of its last change.
     pub(crate) fn read(self, view: &dyn View) -> Result<Option<(String, ClusterTime)>, ViewFault> {
         Ok(rows::incident(view, &self.topic())?.filter(|row| !row.title.is_empty()).map(|row| (row.title, row.since)))
     }
 
-    /// Writes only a change. An empty text takes the fact back.
+    /// Writes the fact if it has changed. An empty text withdraws the fact.
     pub(crate) async fn post(self, title: String, requests: &Requests, own: &Identity) -> Result<(), Error> {
         let (topic, now) = (self.topic(), requests.consensus().time());
         let seen = rows::incident(requests.view(), &topic)?;
@@ -61,12 +61,12 @@ impl Fact {
     }
 }
 
-/// Whether an operator has ticked this step off since then. A restore makes a new CA drive.
+/// Whether an operator has marked this step as done since `at`. A restore makes a new CA drive.
 pub(crate) fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
     Ok(done_at(view, step)?.max(restored_at(view)?.filter(|_| step == STICK)) >= Some(at))
 }
 
-/// Returns the ids of the accepted risks. Rows that cannot be read give none, and stop the node.
+/// Returns the ids of the accepted risks. Returns none on a read error, because unreadable rows stop the node.
 pub(crate) fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
     let (all, now) = (remarks(requests.view()).unwrap_or_default(), requests.consensus().time());
     all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()

@@ -1,4 +1,4 @@
-//! An expensive fact with its age.
+//! A cache for one value that is expensive to compute, with the value's age.
 
 use plantao_node_base::work;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -51,7 +51,7 @@ pub(crate) fn standings(
     requests: &Requests,
     rows: Vec<ComputerRow>,
 ) -> Result<Vec<(ComputerRow, BackupStatus)>, ViewFault> {
-    // This is asked every second, and many networks have none.
+    // This is asked every second, and many clusters back up no computer.
     if rows.is_empty() {
         return Ok(Vec::new());
     }
@@ -60,13 +60,14 @@ pub(crate) fn standings(
     rows.into_iter().map(|row| BackupStatus::of(view, &holders, &row, now).map(|standing| (row, standing))).collect()
 }
 
-/// Whether a renewal, a key rotation or a restore has ended its script. Only a new backup shows that it has another one.
+/// Whether a renewal, a key rotation or a restore has invalidated the computer's script. Only a new backup proves that it has a
+/// new one.
 pub(crate) fn needs_script(view: &dyn View, row: &ComputerRow, standing: BackupStatus) -> Result<bool, ViewFault> {
     let ended = exposure_ended_at(view)?.max(restored_at(view)?).max(done_at(view, &renewal_id(&row.name))?);
     Ok(standing.state != State::Removed && standing.last_backup.is_some() && standing.last_backup < ended)
 }
 
-/// Returns what speaks against restoring this computer. The first finding explains the others.
+/// Returns the reasons why a restore of this computer could fail. The first finding explains the others.
 pub(crate) fn faults(
     requests: &Requests,
     row: &ComputerRow,

@@ -15,12 +15,12 @@ use plantao_text::{Lang, say};
 use std::collections::BTreeMap;
 
 pub(crate) struct Deadline {
-    /// Stays the same while an estimated time moves, and differs for the next term.
+    /// The id stays the same while an estimated time moves, and changes when a new period begins.
     pub(crate) id: String,
     pub(crate) at_ms: i64,
-    /// The warning comes this long before.
+    /// The warning comes this long before the deadline.
     pub(crate) notice_ms: i64,
-    /// One of `plantao_text::deadlines`.
+    /// A text from `plantao_text::deadlines`.
     pub(crate) text: String,
 }
 
@@ -45,7 +45,7 @@ impl Deadlines {
         self.zone.local(ClusterTime::saturating_from_millis(at_ms)).strftime(form).to_string()
     }
 
-    /// Those of this node's own provisional work.
+    /// Returns the deadlines of this node's own provisional work.
     pub(crate) fn own(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let (report, status) = (self.requests.outbox_report()?, self.requests.consensus().status());
         let since_ms = self.outages.condition().confirmed_at.unwrap_or_default().millis();
@@ -60,7 +60,8 @@ impl Deadlines {
         Ok(all.into_iter().filter_map(|(one, at)| Some(Deadline { at_ms: at?.millis(), ..one })).collect())
     }
 
-    /// Those of a unit that has been silent since then. Without internet, it cannot announce them itself.
+    /// Returns the deadlines of a unit that has been silent since `since`. Without internet, the unit cannot announce them
+    /// itself.
     pub(crate) fn of_silent(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
         let (view, name) = (self.requests.view(), self.locks.name_of(node));
         let set_ms = Fact::Term(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
@@ -88,7 +89,7 @@ impl Deadlines {
         Ok(all)
     }
 
-    /// Those of certificates and secrets. Of one holder's certificates, the one that lasts longest counts.
+    /// Returns the deadlines of certificates and secrets. Only each holder's longest-lasting certificate counts.
     pub(crate) fn of_credentials(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let (view, mut longest) = (self.requests.view(), BTreeMap::<String, Deadline>::new());
         let ending = |id, at_ms, text| Deadline { id, at_ms, notice_ms: DAY_MS, text };
@@ -122,7 +123,7 @@ impl Deadlines {
         if let Some((from, until)) = door::rows::door(view)?.filter(|row| row.is_open).and_then(|row| row.validity) {
             let door =
                 Deadline::new("door", from.millis(), until.millis() - from.millis(), say!(lang, "deadline-door"));
-            // The units renew it with a third of its life left.
+            // The units renew the gateway's certificate with a third of its life left.
             all.push(Deadline { notice_ms: DAY_MS.min((door.at_ms - from.millis()) / 9), ..door });
         }
         Ok(all)

@@ -54,7 +54,7 @@ pub(crate) mod vocabulary {
     pub(crate) use plantao_text::tasks;
 }
 
-/// How much a finding weighs, in every view.
+/// The severity of a finding, which is the same in every view.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Severity {
     /// Something is broken. `status --check` fails, and Prometheus alerts.
@@ -63,9 +63,9 @@ pub enum Severity {
     Task(Urgency),
     /// A task to set up what a claim needs. Until then the claim is a limit.
     Missing(Urgency),
-    /// It follows from a supported layout, so it is stated and raises no alarm.
+    /// The finding follows from a supported layout, so it is stated and raises no alarm.
     Limit,
-    /// It follows from another finding, which has the remedy.
+    /// The finding follows from another finding, which has the remedy.
     Effect,
     /// The check could not be made.
     Unknown,
@@ -73,18 +73,18 @@ pub enum Severity {
     Fine,
 }
 
-/// How the clinic hears of a finding.
+/// When a finding is sent by e-mail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mail {
-    /// It has an e-mail of its own once it has lasted for `notices.after`.
+    /// The finding gets its own e-mail once it has lasted for `notices.after`.
     Sent,
-    /// It has an e-mail at once, because it says that something has happened too often.
+    /// The finding gets an e-mail at once, because it says that something has happened too often.
     AtOnce,
-    /// It has an e-mail once it has lasted for this many seconds without a break.
+    /// The finding gets an e-mail once it has lasted for this many seconds without a break.
     After(u64),
-    /// It has an e-mail, and a watcher in `notices` decides when.
+    /// The finding gets an e-mail, and a watcher in `notices` decides when.
     Separately,
-    /// The daily reminder names it, unless it is a known risk.
+    /// The daily reminder names the finding, unless it is a known risk.
     Reminded,
     /// The monthly report is enough.
     NotSent,
@@ -93,7 +93,7 @@ pub enum Mail {
 /// The decision that an operator may make about a finding. Any risk may be accepted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Settle {
-    /// It ends with its cause.
+    /// The finding ends only with its cause.
     Never,
     Accept,
     /// No node can see the step, so an operator ticks it off.
@@ -108,20 +108,20 @@ pub struct Kind {
     pub severity: Severity,
     /// The number in PLT-nnnn, or 0.
     pub code: u32,
-    /// Its place in `doctor`, such as `D02 low`.
+    /// The kind's check and case in `doctor`, such as `D02 low`.
     pub check: &'static str,
-    /// The claim whose failure it explains.
+    /// The claim whose failure this kind explains.
     pub claim: Option<Claim>,
-    /// A finding that is no symptom, about the same claim and subject, replaces it.
+    /// A symptom is replaced by any finding about the same claim and subject that is not a symptom.
     pub(crate) is_symptom: bool,
     pub(crate) scope: Scope,
-    /// The template of its id. Without one, the id comes from the code or the check.
+    /// The template of the finding's id. Without one, the id comes from the code or the check.
     pub(crate) id: &'static str,
     /// The template whose checksum tells findings with one code apart. Each is the English sentence of an earlier version.
     pub(crate) checksum_of: &'static str,
     pub(crate) settle: Settle,
     pub mail: Mail,
-    /// The template of its incident's topic. `#` stands for the checksum of the first value.
+    /// The template of the incident's topic. `#` stands for the checksum of the first value.
     pub(crate) topic: &'static str,
     /// The e-mail's answer to "can the clinic work?".
     pub(crate) can_work: &'static str,
@@ -151,7 +151,7 @@ impl Kind {
         task: tasks::UPKEEP,
     };
 
-    /// Returns its sentence and its remedy with these values.
+    /// Returns the kind's sentence and remedy with these values.
     pub fn sentences(&self, values: &[Text]) -> [Text; 2] {
         let id = format!("finding-{}", self.short_name());
         let values = Vec::from_iter(self.values.iter().map(|name| (*name).into()).zip(values.iter().cloned()));
@@ -188,13 +188,13 @@ pub(crate) struct Finding {
     pub(crate) kind: &'static Kind,
     pub(super) values: Vec<Text>,
     pub(crate) severity: Severity,
-    /// The node that it is about, or 0.
+    /// The node that the finding is about, or 0.
     pub(crate) node: u64,
     /// The name of that node, or of a backup, a computer or a source. Empty for the cluster.
     pub(crate) subject: String,
-    /// How long it is known to have lasted.
+    /// How long the finding is known to have lasted.
     pub(crate) lasting: Duration,
-    /// Another finding explains it. No view shows it, and no e-mail calls it ended.
+    /// Another finding explains this one. No view shows a hidden finding, and no e-mail reports it as resolved.
     pub(crate) is_hidden: bool,
 }
 
@@ -220,7 +220,7 @@ impl Finding {
         matches!(self.severity, Severity::Fault(_))
     }
 
-    /// Returns its place in `todo`, or `None` if it has none. A limit is listed only if `doctor` states it too.
+    /// Returns the urgency in `todo`, or `None` if `todo` omits the finding. A limit is listed only if `doctor` states it too.
     pub(crate) const fn urgency(&self) -> Option<Urgency> {
         match self.severity {
             Severity::Fault(urgency) | Severity::Task(urgency) | Severity::Missing(urgency) => Some(urgency),
@@ -242,7 +242,7 @@ impl Finding {
         self.values.iter().map(Text::english).collect()
     }
 
-    /// Returns its id in `todo`, which stays the same while the cause lasts.
+    /// Returns the finding's id in `todo`, which stays the same while the cause lasts.
     pub(crate) fn id(&self) -> String {
         match self.kind {
             Kind { id, .. } if !id.is_empty() => self.fill(id),
@@ -300,7 +300,7 @@ impl Finding {
         }
     }
 
-    /// Returns it as a result of `doctor`, if it has a place there.
+    /// Converts the finding to a result of `doctor`, if its kind has a check.
     pub(crate) fn check(&self) -> Option<Check> {
         let (id, case) = self.kind.check.split_once(' ')?;
         let finding = self.wire();

@@ -27,7 +27,7 @@ pub(crate) fn topology(consensus: &Consensus, status: &Status, links: &[Link]) -
         .with_unfit(voters(status).into_iter().filter(|voter| consensus.cannot_store(*voter)))
 }
 
-/// Whether this node's own link leads to a node that is down. A stand-in answers for a hub that is still down.
+/// Whether this node's own link leads to a node that is down. A node counts as down while a temporary relay answers for it.
 pub(crate) fn is_silence(consensus: &Consensus, link: &Link) -> bool {
     link.from == consensus.node() && ((!link.reachable && !link.cut) || consensus.only_relays(link.to))
 }
@@ -43,7 +43,7 @@ pub(crate) fn name(status: &Status, node: u64) -> String {
     status.member(node).map_or_else(|| node.to_string(), |member| member.member.name.clone())
 }
 
-/// A link, on this node's clock.
+/// Converts a link to its protobuf message, with times on this node's clock.
 pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
     let lasting_ms = i64::try_from(link.lasting.as_millis()).unwrap_or(i64::MAX);
     admin::Link {
@@ -62,7 +62,7 @@ fn voters(status: &Status) -> BTreeSet<u64> {
     status.members.iter().filter(|member| member.voter).map(|member| member.id).collect()
 }
 
-/// What a cut-off unit tells its staff. A silent peer alone does not say whose line has failed.
+/// Returns the cause that a cut-off unit shows its staff. A silent peer alone does not show whose internet link has failed.
 pub(crate) fn cause_of_outage(consensus: &Consensus, has_line: Option<bool>) -> String {
     let (status, reachability) = (consensus.status(), consensus.reachability());
     let mut silent = Vec::from_iter(status.members.iter().filter(|one| reachability.silent_for(one.id).is_some()));

@@ -31,33 +31,33 @@ pub(crate) enum Finding {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Attempt {
-    /// The server has accepted a message.
+    /// The mail server has accepted a message.
     Delivered,
-    /// It has accepted the login and a recipient.
+    /// The mail server has accepted the login and a recipient.
     Accepted,
     Failed,
-    /// Another login with the same password could lock the account.
+    /// The password was refused. Another login with it could lock the account.
     LoginRefused,
-    /// A check without a message would not notice that.
+    /// A message was refused, which a check without a message would not notice.
     MessageRefused,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 struct Record {
-    /// A checksum of the settings without their secrets, because the file is not sealed.
+    /// A checksum of the settings without their secrets, because the file is not encrypted.
     #[n(0)]
     settings: u32,
     #[n(1)]
     accepted_ms: Option<i64>,
-    /// The first of the failures since then.
+    /// The time of the first failure since `accepted_ms`.
     #[n(2)]
     failed_ms: Option<i64>,
     #[n(3)]
     due_ms: i64,
-    /// The failure needs no second look.
+    /// The failure is certain, and needs no retry to confirm it.
     #[n(4)]
     is_certain: bool,
-    /// Since a refused message, only an accepted one is evidence, also under other settings.
+    /// After a refused message, only an accepted message counts as evidence, even under new settings.
     #[n(5)]
     needs_message: bool,
     /// When the server last refused the password, unless it has accepted it since.
@@ -101,7 +101,7 @@ impl Record {
     }
 }
 
-/// Cheap to clone.
+/// This node's evidence about the mail server. Cheap to clone.
 #[derive(Clone)]
 pub struct MailCheck {
     known: Arc<Mutex<Known>>,
@@ -128,7 +128,7 @@ impl MailCheck {
     }
 
     pub(crate) fn is_due(&self, mail: &Mail, now_ms: i64) -> bool {
-        // The network's time goes back in a restore.
+        // Cluster time goes back in a restore.
         !(1..=DAY_MS + HOUR_MS).contains(&(self.under(mail).record.due_ms - now_ms)) && !mail.server.is_empty()
     }
 
@@ -142,13 +142,13 @@ impl MailCheck {
         *record = record.after(attempt, now_ms);
     }
 
-    /// An operator has seen this outcome, so no report may be more hopeful.
+    /// Records an operator's test. The operator has seen its outcome, so no report may show a better one.
     pub(crate) fn note_test(&self, mail: &Mail, attempt: Attempt, now_ms: i64) {
         self.note(mail, attempt, now_ms);
         self.known().record.is_certain = attempt != Attempt::Delivered;
     }
 
-    /// A message has not reached the server, so the next check does not wait for tomorrow.
+    /// Brings the next daily check forward, because a message has not reached the mail server.
     pub(crate) fn doubt(&self) {
         let record = &mut self.known().record;
         if record.failed_ms.is_none() {
@@ -169,7 +169,7 @@ impl MailCheck {
         self.known().has_line
     }
 
-    /// A server that failed before the outage says nothing of the line.
+    /// Records whether the mail server is reachable. One that failed before the outage says nothing about the internet link.
     pub(crate) fn note_line(&self, is_reached: Option<bool>) {
         let mut known = self.known();
         let has_worked = known.record.accepted_ms.is_some() && known.record.failed_ms.is_none();
@@ -184,7 +184,7 @@ impl MailCheck {
         self.known().unreached_monitor = origin;
     }
 
-    /// Other settings make the evidence void.
+    /// Returns the state for these mail settings. A change of settings discards the evidence.
     fn under(&self, mail: &Mail) -> MutexGuard<'_, Known> {
         let plain = Mail { password: Password::default(), monitor: None, contact: String::new(), ..mail.clone() };
         let (settings, mut known) = (crc32fast::hash(&codec::encode_row(&plain)), self.known());

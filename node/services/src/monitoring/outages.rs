@@ -1,4 +1,4 @@
-//! Measures when this node cannot work with the network, and reports each such time to the log afterwards.
+//! Measures when this node cannot work with the cluster, and reports each such time to the log afterwards.
 //! It can work if a read is or would be confirmed, the leader gets writes done, and its own disk answers.
 //!
 //! The file `confirmed` carries the measurement over a restart. It is not synced, so after a power cut an outage may look up to
@@ -42,7 +42,7 @@ struct State {
     working_since: Option<Instant>,
     /// Set while a read waits for its confirmation.
     waiting_since: Option<Instant>,
-    /// What the file holds.
+    /// The time that the file `confirmed` holds.
     confirmed_at: Option<ClusterTime>,
 }
 
@@ -89,7 +89,7 @@ impl Outages {
         tokio::join!(self.measure(measured), report);
     }
 
-    /// On long lines every read takes some round trips.
+    /// On high-latency links every read takes some round trips.
     fn pause_max(&self) -> Duration {
         OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
     }
@@ -102,7 +102,7 @@ impl Outages {
                 timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await,
                 Ok(Ok(_))
             );
-        // A full disk still serves reads, and the page names it as the reason.
+        // A full disk still serves reads, and the web app names it as the reason.
         let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
         is_confirmed && !consensus.writes_stall() && disk_works
     }
@@ -179,7 +179,7 @@ impl Outages {
 struct Files(Option<TaskHandle<()>>);
 
 impl Files {
-    /// Leaves the change out if an earlier one has not ended.
+    /// Runs `change` in the background, or skips it if an earlier change has not finished.
     async fn change(&mut self, change: impl FnOnce() + Send + 'static) {
         if self.is_idle().await {
             self.0 = Some(blocking(change));
@@ -196,7 +196,7 @@ fn waited_file(confirmed: &Path) -> PathBuf {
     confirmed.with_extension("waited")
 }
 
-/// The number is there twice, the second time inverted: a torn or zeroed file has none.
+/// Reads a number that is stored twice, the second time inverted, so that a torn or zeroed file gives `None`.
 pub(crate) fn read_number(file: &Path) -> Option<i64> {
     match plantao_node_store::storage::fs::read_bounded(file, 16).ok()?.as_chunks().0 {
         [number, check] => Some(i64::from_be_bytes(*number)).filter(|number| *number == !i64::from_be_bytes(*check)),
@@ -204,7 +204,7 @@ pub(crate) fn read_number(file: &Path) -> Option<i64> {
     }
 }
 
-/// A failure costs one measurement at most; other tasks report a failing disk. Blocks.
+/// Blocks the thread. Ignores a failure, which costs one measurement at most; other tasks report a failing disk.
 pub(crate) fn write_number(file: &Path, number: i64) {
     let bytes = [number, !number].map(i64::to_be_bytes).concat();
     let opened = std::fs::File::options().create(true).truncate(false).write(true).mode(0o600).open(file);

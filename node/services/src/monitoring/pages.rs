@@ -1,10 +1,10 @@
-//! Watches the web pages that use this node as their own.
+//! Watches the web apps that use this node as their own.
 //!
-//! A page asks its node for the condition several times a second. The calls stop when the page stops, and also when either
-//! side refuses the other's certificate. The file `pages` remembers each page that ever called, so a page that does not come
-//! back after a power cut is missed too. A node that never had a page expects none.
+//! A web app asks its node for the condition several times a second. The calls stop when the web app stops, and also when either
+//! side refuses the other's certificate. The file `pages` remembers each web app that ever called, so a web app that does not
+//! come back after a power cut is missed too. A node that never had a web app expects none.
 //!
-//! A page that calls may still be out of its staff's reach, so it also reports where the address in its links leads.
+//! A web app that calls may still be out of its staff's reach, so it also reports where the address in its links leads.
 //!
 //! The addresses are in a file and not in rows, because a file needs no format level and disappears with the server that it
 //! describes.
@@ -23,15 +23,15 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::info;
 
-/// Silence is counted in ticks, so that a node that was frozen does not blame its page.
+/// Silence is counted in ticks, so that a node that was frozen does not blame its web app.
 const TICK: Duration = Duration::from_secs(1);
-/// A running page calls within this time, even while it waits for other units.
+/// A running web app calls within this time, even while it waits for other units.
 const CALLS_WITHIN: Duration = Duration::from_secs(2);
-/// After this silence, its last report shows nothing.
+/// After this much silence, a web app's last report no longer counts as evidence.
 const LATE_AFTER: Duration = Duration::from_secs(5);
-/// If a page calls for this long without a report of its address, the address counts as unchecked.
+/// If a web app calls for this long without a report of its address, the address counts as unchecked.
 const REPORTS_WITHIN: Duration = Duration::from_secs(10);
-/// Its own page, and those of units that have no node.
+/// A node serves its own web app, and those of units that have no node.
 const PAGES_MAX: usize = 64;
 const ADDRESS_BYTES_MAX: usize = 260;
 const FILE_BYTES_MAX: u64 = 64 << 10;
@@ -64,29 +64,29 @@ kinds! {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum PageState {
     Calling,
-    /// The page has not called since the node started, and still has time.
+    /// The web app has not called since the node started, but does not count as down yet.
     Awaited,
     Silent(Duration),
 }
 
-/// Whether its staff reach a page.
+/// Whether the staff can reach a web app.
 #[derive(Clone, Debug)]
 pub(crate) enum Reach {
-    /// With the age of the evidence.
+    /// The address works, by evidence of this age.
     Confirmed(Duration),
     Unchecked,
     Awaited,
-    /// It has stopped calling for this long, and still has time.
+    /// The web app has not called for this long, but does not count as down yet.
     Late(Duration),
     Silent(Duration),
     LostAddress(finding::Finding),
 }
 
-/// The pages of one node. Cheap to clone.
+/// The web apps of one node. Cheap to clone.
 #[derive(Clone)]
 pub struct Pages {
     known: Arc<Mutex<Known>>,
-    /// What the file holds. The lock orders the writes.
+    /// The content of the file. The lock orders the writes.
     saved: Arc<Mutex<String>>,
     file: PathBuf,
 }
@@ -101,7 +101,7 @@ impl Pages {
         }
     }
 
-    /// Notes a call of the page at `address`, which showed a certificate for `identity`.
+    /// Notes a call of the web app at `address`, which showed a certificate for `identity`.
     pub(crate) fn heard(&self, address: &str, identity: &str) {
         self.known().heard(address, identity);
     }
@@ -134,29 +134,29 @@ impl Pages {
         self.known().silence_max
     }
 
-    /// Stands for the address and the root of the page of this node's own unit.
+    /// Returns a hash of the address and the root certificate of the web app of this node's own unit.
     pub(crate) fn own_mark(&self, node: u64) -> Option<u64> {
         let known = self.known();
         Some(known.pages.get(&known.own_address(node)?)?.report.as_ref()?.page_mark)
     }
 
-    /// Each page by its address.
+    /// Returns the state of each web app, by address.
     pub(crate) fn states(&self) -> Vec<(String, PageState)> {
         self.known().states()
     }
 
-    /// The address of the page of this node's own unit.
+    /// The address of the web app of this node's own unit.
     pub(crate) fn own_address(&self, node: u64) -> Option<String> {
         self.known().own_address(node)
     }
 
-    /// The addresses of the pages that are down.
+    /// The addresses of the web apps that are down.
     pub(crate) fn silent(&self) -> Vec<String> {
         let silent = self.states().into_iter().filter(|(_, state)| matches!(state, PageState::Silent(_)));
         silent.map(|(address, _)| address).collect()
     }
 
-    /// Returns when each page that is running has called again, and has had time to act on the answer.
+    /// Returns when each web app that is running has called again, and has had time to act on the answer.
     pub(crate) async fn next_calls(&self) {
         let (before, running) = {
             let known = self.known();
@@ -170,7 +170,7 @@ impl Pages {
         sleep(CALLS_WITHIN).await;
     }
 
-    /// Forgets the pages that do not call, and returns their addresses.
+    /// Forgets the web apps that do not call, and returns their addresses.
     pub(crate) async fn retire(&self) -> anyhow::Result<Vec<String>> {
         let before = self.known().calls;
         sleep(CALLS_WITHIN).await;
@@ -210,9 +210,9 @@ impl Pages {
 }
 
 struct Known {
-    /// By address.
+    /// The web apps, keyed by address.
     pages: BTreeMap<String, Page>,
-    /// Numbers the calls of all pages since the node started.
+    /// Numbers the calls of all web apps since the node started.
     calls: u64,
     silence_max: Duration,
 }
@@ -221,12 +221,12 @@ struct Known {
 struct Page {
     identity: String,
     silence: Duration,
-    /// The number of the call that made it known; 0 if the file did.
+    /// The number of the call that made the web app known; 0 if the file did.
     first_call: u64,
-    /// 0 until it calls.
+    /// The number of the last call, or 0 before the first.
     last_call: u64,
     report: Option<ReportAddressRequest>,
-    /// For how long it has called without a report.
+    /// How long the web app has called without a report.
     unreported: Duration,
     would_not_start: bool,
 }
@@ -284,7 +284,7 @@ impl Known {
             page.silence += TICK;
             page.unreported += TICK;
         }
-        // A page whose certificate appeared at a new address after its last call has only moved.
+        // A web app whose certificate appeared at a new address after its last call has only moved.
         let has_moved = |old: &Page| {
             old.silence >= CALLS_WITHIN
                 && self.pages.values().any(|new| new.identity == old.identity && new.first_call > old.last_call)
@@ -303,15 +303,15 @@ impl Known {
         self.pages.iter().map(|(address, page)| (address.clone(), state(page))).collect()
     }
 
-    /// Prefers the page that was installed with the node, and its newest address.
+    /// Prefers the web app that was installed with the node, and its newest address.
     fn own_address(&self, node: u64) -> Option<String> {
-        // A page without `--host` calls itself `localhost`, which leads nobody else to it.
+        // A web app without `--host` calls itself `localhost`, which leads nobody else to it.
         let named = self.pages.iter().filter(|(address, _)| !address.starts_with("localhost:"));
         let best = named.max_by_key(|(_, page)| (is_installed_with(&page.identity, node), page.first_call));
         best.map(|(address, _)| address.clone())
     }
 
-    /// Removes the pages that made no call after the one with this number.
+    /// Removes the web apps that made no call after the one with this number.
     fn retire(&mut self, call: u64) -> Vec<String> {
         let (calling, retired): (BTreeMap<_, _>, BTreeMap<_, _>) =
             std::mem::take(&mut self.pages).into_iter().partition(|(_, page)| page.last_call > call);
@@ -325,7 +325,7 @@ pub(crate) fn is_installed_with(identity: &str, node: u64) -> bool {
     identity.ends_with(&format!("/node-{node}"))
 }
 
-/// The address reaches terminals and e-mails.
+/// Validates an address, because it is shown in terminals and e-mails.
 fn is_address(text: &str) -> bool {
     (1..=ADDRESS_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte))
@@ -337,7 +337,7 @@ mod tests {
 
     const LIMIT: Duration = Duration::from_secs(30);
 
-    /// The states after some seconds in which these pages call.
+    /// The states after some seconds in which these web apps call.
     fn after(known: &mut Known, seconds: u32, calling: &[(&str, &str)]) -> Vec<PageState> {
         for _ in 0..seconds {
             calling.iter().for_each(|(address, identity)| known.heard(address, identity));

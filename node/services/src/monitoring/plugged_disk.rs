@@ -1,4 +1,4 @@
-//! What the backup service of this computer last said about its disk. The unit's page shows it.
+//! The last report of this server's backup service about its disk. The unit's web app shows it.
 
 use plantao_proto::admin::v1::{DiskState, ShowDiskRequest};
 use plantao_proto::public::v1::{BackupDisk, BackupProgress};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The service repeats itself each second. When it is silent, the page must not go on saying "done".
+/// The service reports every second. A report expires after this time, so that the web app does not keep showing "done".
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Clones share their state.

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 const DAY_MS: i64 = 86_400_000;
 /// A proof asks every node, so readers share one for this long.
 const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
-/// An operator who has mended the cause looks again at once.
+/// A failed proof expires sooner, because an operator who has fixed the cause checks again at once.
 const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
 /// A reader who comes every few seconds gets a proof that is up to this many times as old.
 const OLD_PROOF_FACTOR: u32 = 20;
@@ -45,7 +45,7 @@ impl Protection {
         Self { requests, about, prover, proved: Cached::default(), disk: PluggedDisk::default() }
     }
 
-    /// The backup disk that is plugged into this computer.
+    /// The backup disk that is plugged into this server.
     pub fn disk(&self) -> &PluggedDisk {
         &self.disk
     }
@@ -97,7 +97,7 @@ impl Protection {
         })
     }
 
-    /// The last 30 days.
+    /// Returns the period of the last 30 days.
     pub(crate) fn recent(&self) -> Interval {
         let end = self.requests.consensus().time();
         Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }

@@ -1,48 +1,48 @@
-//! What a node has just found to work on itself. It travels as bits in the link report (`docs/formats.md`), so every node knows it
-//! within a second or two, and a Hello does not grow while it stays the same.
+//! Signs are the results of a node's self-checks. They travel as bits in the link report (`docs/formats.md`), so every node knows
+//! them within a second or two, and a Hello does not grow while they stay the same.
 
 use plantao_node_raft::consensus::{Consensus, Status};
 use std::time::{Duration, Instant};
 
-/// Two learners hear of each other through the voters, and in a large network only every few seconds.
+/// Two learners hear of each other through the voters, and in a large cluster only every few seconds.
 const HEARSAY_SILENCE_MAX: Duration = Duration::from_secs(10);
 const MINUTE_SHIFT: u32 = 17;
-/// More than a day.
+/// The minute counter wraps after this many minutes, which is more than a day.
 const MINUTES: i64 = 2_048;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u32)]
 pub(crate) enum Sign {
-    /// Its page serves its own staff, if only provisionally or to read.
+    /// The node's web app serves its own staff, if only provisionally or to read.
     OwnStaff = 1,
-    /// Its page can save the work of the door's visitors.
+    /// The node's web app can save the work of the gateway's visitors.
     Visitors = 1 << 1,
-    /// It has the root key, a sound disk and a majority, or waits for an election.
+    /// The node has the root key, a working disk and a majority, or waits for an election.
     Writes = 1 << 2,
-    /// It has these, and takes programs through a tunnel.
+    /// The node can write, and accepts programs through a tunnel.
     Programs = 1 << 3,
-    /// Its last visit of the door found the right certificate.
+    /// The node's last probe of the gateway found the right certificate.
     SawDoor = 1 << 4,
     /// The node has examined itself since its start, so a following bit that is clear is a finding too.
     Attests = 1 << 5,
-    /// It has applied what the leader had seconds ago, and its disk takes writes.
+    /// The node has applied the entries that the leader had seconds ago, and its disk takes writes.
     Stores = 1 << 6,
-    /// A majority has confirmed its read seconds ago.
+    /// A majority has confirmed a read of the node seconds ago.
     Confirmed = 1 << 7,
     HasRootKey = 1 << 8,
     ExpectsPage = 1 << 9,
     PagesReached = 1 << 10,
     PageFails = 1 << 11,
-    /// Its own page runs, and the address in its links does not lead to it.
+    /// The node's own web app runs, and the address in its links does not lead to it.
     PageLostAddress = 1 << 12,
     PageUnchecked = 1 << 13,
-    /// The minute of that follows these bits.
+    /// The mail server has accepted the node. The minute of that follows these bits.
     MailAccepted = 1 << 14,
     MailRetried = 1 << 15,
     MailFails = 1 << 16,
     RefusesImages = 1 << 28,
     LogDeleted = 1 << 29,
-    /// Its data has a format level that it does not serve. It then sets no other bit.
+    /// The node's data has a format level that the node does not serve. It then sets no other bit.
     Unserved = 1 << 30,
     WouldNotStart = 1 << 31,
 }
@@ -80,7 +80,7 @@ impl Signs {
         Self { bits: self.bits | Sign::MailAccepted as u32 | minute << MINUTE_SHIFT, ..self }
     }
 
-    /// Up to a minute too long.
+    /// Returns the time since the mail server accepted the node. It may be up to a minute too long.
     pub(crate) fn mail_age(self, now_ms: i64) -> Duration {
         /// The other node's time may be this far ahead.
         const AHEAD_MS: i64 = 3_600_000;

@@ -46,7 +46,7 @@ pub(crate) fn regular(requests: &Requests) -> Result<Vec<Source>, ViewFault> {
         .collect())
 }
 
-/// The names of those whose next export is overdue.
+/// Returns the names of the sources whose next export is overdue.
 pub(crate) fn late(requests: &Requests) -> Result<Vec<String>, ViewFault> {
     Ok(regular(requests)?.into_iter().filter(|source| source.is_late).map(|source| source.name).collect())
 }

@@ -4,7 +4,7 @@ use plantao_node_base::config::forms::{text, word};
 use plantao_node_base::config::settings;
 use tracing_subscriber::EnvFilter;
 
-/// How log lines look.
+/// The format of log lines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LogFormat {
     /// One JSON object a line.

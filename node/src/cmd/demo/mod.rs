@@ -51,7 +51,7 @@ const SYNTHETIC: &str = "clinica-sintetica";
 const REMOVALS: u32 = 50;
 const REMOVAL_PAUSE: Duration = Duration::from_millis(100);
 
-/// What to show.
+/// Arguments of `plantaod demo`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct DemoOptions {
     #[arg(long, help = "help-server-demo-once")]

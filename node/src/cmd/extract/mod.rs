@@ -35,7 +35,7 @@ use std::sync::Arc;
 use tokio::runtime::Handle;
 use walk::{Chunks, Versions, Walk};
 
-/// Reads everything with the paper passphrase and writes it out in clear.
+/// Reads everything with the recovery key and writes it out unencrypted.
 #[derive(Debug, clap::Args)]
 pub struct Extract {
     #[command(flatten)]

@@ -29,7 +29,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 const REMIND_EVERY: Duration = Duration::from_secs(60);
 const LINE_BYTES_MAX: u64 = 4_096;
 
-/// Stands in for a lost hub, and then joins in its place.
+/// Runs a temporary relay for a lost relay, and then joins in its place.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Relay {
     #[arg(value_name = "FILE", help = "help-server-install-relay-certificate")]

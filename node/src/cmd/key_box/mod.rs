@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! /etc/plantao/lock/box, box2     two copies of the encrypted key store
-//! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while it is open; opens the box again
-//! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each boxed file
+//! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while unlocked; decrypts the key store
+//! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each stored file
 //! ```
 //! No process holds any state, so the service and the commands may stop at any time. A file lock serialises them. All calls
 //! block.

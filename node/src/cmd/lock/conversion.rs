@@ -1,7 +1,7 @@
 //! Locks a unit whose keys are on its disk.
 //!
 //! ```text
-//! checks ─► card ─► box ─► Keys: the files move into the box, and new ones wrap the slots ─► Certificates ─► Done ─► a keeper
+//! checks ─► unlock code ─► key store ─► Keys: files move in, new keys wrap the slots ─► Certificates ─► Done ─► unlock server
 //! ```
 //! The key store records the stage. After a power cut at any point, the unlock code opens it and the same command resumes. On a
 //! locked server the command starts the service, and replaces all keys if one has reached the disk.

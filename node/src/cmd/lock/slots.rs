@@ -1,7 +1,7 @@
 //! Gives a unit's slots new key files, which have never been on a disk.
 //!
 //! ```text
-//! KEY.next is in the box ─► each slot is wrapped under it ─► KEY.next replaces KEY
+//! KEY.next is in the key store ─► each slot is wrapped under it ─► KEY.next replaces KEY
 //! ```
 //! A slot always opens with either `KEY` or `KEY.next`, so every step can be repeated.
 

@@ -57,7 +57,7 @@ enum Action {
     Recover(Recover),
 }
 
-/// Reads and compares.
+/// Arguments of `quorum show`, which changes nothing.
 #[derive(Debug, clap::Args)]
 struct Show {
     #[command(flatten)]
@@ -68,7 +68,7 @@ struct Show {
     output: Output,
 }
 
-/// Writes.
+/// Arguments of `quorum recover`.
 #[derive(Debug, clap::Args)]
 struct Recover {
     #[command(flatten)]

@@ -2,7 +2,7 @@
 //! repeated.
 //!
 //! ```text
-//! 1 recovery   what will be written, to the byte        before it: the old network; from it on the node does not run
+//! 1 recovery   what will be written, to the byte        before it: the old cluster; from it on the node does not run
 //! 2 identity   the new incarnation                      from it on old members and this node refuse each other
 //! 3 log        the vote of a higher term                synced with its watermark
 //! 4 log        membership of one voter, NoteRecovery    synced; then `committed` up to them, synced by the close

@@ -44,7 +44,7 @@ use std::io::Write;
 use std::sync::Arc;
 use tokio::runtime::Handle;
 
-/// Makes the first node of a network from its archive.
+/// Makes the first node of a cluster from its archive.
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("from", |from| from.required(true)))]
 pub struct Restore {

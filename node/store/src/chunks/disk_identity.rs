@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! directory ─► device number ─► block devices below it, down to whole disks ─► each one's name or serial number
-//!                            └► none that says who it is: machine id and file system
+//!                            └► no disk has a serial number: machine id and file system
 //! identity = BLAKE3("plantao disk 1" | each part: length u16 BE, bytes), parts sorted
 //! ```
 //! Two partitions or logical volumes of one disk are the same disk. Where the system hides its disks (a container, a

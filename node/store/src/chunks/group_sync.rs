@@ -1,9 +1,9 @@
 //! Lets concurrent writers share one directory sync.
 //!
 //! ```text
-//! A: name, ask 1 ─► leads: sync ────────────────► done 1
-//! B:    name, ask 2 ─► waits ···················· leads: sync (B and C) ─► done 3
-//! C:       name, ask 3 ─► waits ················· waits ─────────────────► done 3
+//! A: rename, ticket 1 ─► syncs ─────────────────► done 1
+//! B:    rename, ticket 2 ─► waits ··············· syncs for B and C ─────► done 3
+//! C:       rename, ticket 3 ─► waits ············ waits ─────────────────► done 3
 //! ```
 //! A sync serves only the callers that asked before it began, because it may miss a rename that happens while it runs.
 

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! bytes in any pieces ─► [up to 1 MiB held] ─► chunk 0, chunk 1, … ─► finish: SHA-256, length
-//!                                           │ the first one is held against the declared type before it is given on
+//!                                           │ the first chunk is checked against the declared type before it is passed on
 //! ```
 //! A resumed upload uses a new [`Chunker`] that gets the same bytes from the beginning. It produces the same chunks,
 //! which the store already has. If the client does not resend those bytes, the ingress node reads its own copies.

@@ -19,7 +19,7 @@ fn declared(image: &[u8]) -> DeclaredImage {
     }
 }
 
-/// Feeds `image` to a cutter, cycling through the sizes in `pieces`.
+/// Feeds `image` to a `Chunker`, cycling through the sizes in `pieces`.
 fn cut(declared: DeclaredImage, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8>>, ReceivedImage), IngestError> {
     let mut cutter = Chunker::new(declared)?;
     let chunks = std::cell::RefCell::new(Vec::new());
@@ -114,7 +114,7 @@ fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     assert!(nothing.to_string().contains("an unsupported format"));
 }
 
-/// The cutter returns the chunk callback's error unchanged, and ends the upload.
+/// The `Chunker` returns the chunk callback's error unchanged, and ends the upload.
 #[test]
 fn upload_fails_when_the_store_refuses_a_chunk() {
     #[derive(Debug, PartialEq)]

@@ -2,8 +2,8 @@
 //! here.
 //!
 //! ```text
-//! awaited   somebody waits for the acknowledgement and this copy is needed for it      in order of arrival, no cap
-//! fresh     an image that was taken lately                                             newest first
+//! awaited   an upload waits for this copy before it is acknowledged                    in order of arrival, no cap
+//! fresh     a recently taken image                                                     newest first
 //! backlog   everything else: repair, a node that joined                                newest first
 //! backup    a file of a restic repository                                              oldest first
 //! ```

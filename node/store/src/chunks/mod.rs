@@ -2,9 +2,9 @@
 //! copies go and in which order they travel.
 //!
 //! ```text
-//! upload ─► ingest (cut, hash, type) ─► crypto::chunk_seal ─► store ─► receipt ─► (the log, through the caller)
-//!                  thumbnail ──────────────────┘                ▲ scrub, challenge
-//!           placement ─► which nodes           calendar, bucket, lanes ─► when
+//! upload ─► ingest (cut, hash, type) ─► chunk_cipher (crypto) ─► store ─► receipt ─► (the log, through the caller)
+//!                  thumbnail ──────────────────┘                   ▲ scrub, challenge
+//!           placement ─► which nodes           bandwidth ─► when
 //! ```
 //! This folder never names a patient, decrypts a chunk, calls another node or proposes to the log. Its callers do that.
 //! The replicated state says what a node *should* hold; this folder knows what it *does* hold.

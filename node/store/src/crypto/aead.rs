@@ -1,5 +1,5 @@
 //! AES-256-GCM in place, under a key that seals one message. The nonce is zero, because no key is used twice
-//! (`seal.rs`).
+//! (`frame.rs`).
 //!
 //! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
 //! four times as fast, and TLS needs it anyway (docs/decisions/security.md).

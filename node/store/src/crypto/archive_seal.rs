@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! root key ─┬► X25519 key: its public half is the recipient       storage key ─► the node's Ed25519 key
-//!           └► the network's Ed25519 key
+//!           └► the cluster's Ed25519 key
 //! file = "PLTARCH1" | ephemeral X25519 key[32] | frame under HKDF-Extract(salt = ephemeral | recipient, shared secret)
 //! ```
 //! All keys are derived, so a cluster of any format level has them without a log entry. Encryption proves nothing about a file's

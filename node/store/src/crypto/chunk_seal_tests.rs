@@ -73,7 +73,7 @@ fn the_longest_chunk_matches_the_size_limit() {
     assert!(open_chunk(CLUSTER, PATIENT, &key(1), empty.frame).unwrap().is_empty());
 }
 
-/// `seal_tests.rs` checks the published vectors of kind 48 as frames. This test checks that this module produces them.
+/// `frame_tests.rs` checks the published vectors of kind 48 as frames. This test checks that this module produces them.
 #[test]
 fn encrypted_chunks_match_the_published_vectors() {
     let page = include_str!("../../../../docs/formats.md");

@@ -2,7 +2,7 @@
 //! `Clone` or `Ord`.
 //!
 //! ```text
-//! wrapped plaintext = key version u32 BE | key[32]            sealed by the one primitive (`seal.rs`)
+//! wrapped plaintext = key version u32 BE | key[32]            sealed by the one primitive (`frame.rs`)
 //! epoch key: under the root key,   owner cluster, object = epoch number u32 BE, kind wrapped epoch key
 //! data key:  under the epoch key,  owner of the key, object = key id, object version = epoch, kind wrapped data key
 //! ```

@@ -4,7 +4,7 @@
 //! decide who may read what; `domain::access` does.
 //!
 //! ```text
-//! slot (passphrase | key file | credential | paper) ─ root key ─ epoch keys ─ data keys ─ messages
+//! slot (passphrase | key file | credential | recovery key) ─ root key ─ epoch keys ─ data keys ─ messages
 //! storage slot ─ storage key ─ log payloads, rows, snapshots, journals of one node
 //! ```
 

@@ -76,7 +76,7 @@ impl RecoveryPhrase {
         text
     }
 
-    /// Reads a typed phrase. Case, spaces and hyphens do not matter; `O` is read as `0`, `I` and `L` as `1`.
+    /// Parses a typed recovery key. Case, spaces and hyphens do not matter; `O` is read as `0`, `I` and `L` as `1`.
     pub fn parse(text: &str) -> Result<Self, PhraseError> {
         let mut bits = Zeroizing::new([0_u8; SYMBOL_COUNT * 5 / 8]);
         let mut count = 0_usize;

@@ -92,7 +92,7 @@ fn frames_match_the_published_vectors() {
     }
 }
 
-/// Recomputes a frame step by step from the module comment of `seal.rs`, through other interfaces of the same libraries.
+/// Recomputes a frame step by step from the module comment of `frame.rs`, through other interfaces of the same libraries.
 #[test]
 fn a_frame_follows_the_documented_construction() {
     use aes_gcm::aead::{Aead, Payload};

@@ -1,8 +1,8 @@
 //! Stores each slot in two files, so that neither a crash during a write nor one bad sector loses the slot.
 //!
 //! ```text
-//! store: second copy ─ synced ─> first copy ─ synced          (a copy that is not sound, or older, goes first)
-//! load:  both are read; of the sound ones the higher serial counts
+//! store: second copy ─ synced ─> first copy ─ synced          (an invalid or older copy goes first)
+//! load:  both are read; the valid copy with the higher serial wins
 //! ```
 //!
 //! A copy is overwritten in place. A replaced or deleted file would leave its blocks on the disk, and the unchanged key file

@@ -7,8 +7,8 @@
 //! slot = head | frame | BLAKE3(head | frame)[32]
 //! frame: seal of (key version u32 BE | key[32]) under a key made from the secret and the salt,
 //!        bound to the cluster, the node (or the cluster as a whole) and, as its object, the head
-//! purpose 1 root, 2 storage, 3 recovery         secret 1 passphrase, 2 key, 3 recovery phrase
-//! key from a passphrase or phrase: Argon2id(secret, salt, parameters); from a key: HKDF-Expand(key, "plt1 slot" | salt)
+//! purpose 1 root, 2 storage, 3 recovery         secret 1 passphrase, 2 key, 3 recovery key
+//! key from a passphrase or recovery key: Argon2id(secret, salt, parameters); from a key: HKDF-Expand(key, "plt1 slot" | salt)
 //! ```
 //!
 //! The digest distinguishes a damaged slot from a wrong secret, but only the encryption protects the key. `slot_file` reads and

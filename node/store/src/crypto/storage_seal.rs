@@ -7,7 +7,7 @@
 //!
 //! A frame is bound to its place. A row copied over another, a log entry moved to another index, and data from another node's
 //! disk do not decrypt. An earlier version of the same row does; the state's content digest detects that.
-//! Rows use the compact form of `light_seal.rs` once the directory is marked with format level 6. Both forms stay readable.
+//! Rows use the form of `compact_row_cipher.rs` once the directory is marked with format level 6. Both forms stay readable.
 
 use super::keys::StorageKey;
 use super::light_seal::{self, LightSeal};

@@ -3,7 +3,7 @@
 //! ```text
 //! note ──► queue ──► writer thread: many entries, one write, one fdatasync ──► answers go out
 //!                          │ segments journal/<first sequence>.seg
-//! submitter ◄──────────────┘ NoteReads of at most 256 entries ──► the replicated trail ──► old segments removed
+//! submitter ◄──────────────┘ NoteReads of at most 256 entries ──► the audit trail ──► old segments removed
 //! ```
 //! Entries are encrypted with the node's storage key. The replicated audit trail drops duplicates by (node, journal, sequence),
 //! so resending a batch is harmless. If the journal directory is lost, the new journal gets a new id, so sequences never repeat.

@@ -7,7 +7,7 @@
 //! A disk that loses synced data may have fewer notes than the audit trail. Notes written before the node notices this have
 //! sequence numbers that the audit trail has already seen, so the journal moves them to later numbers:
 //! ```text
-//! copies ─► `behind` says what the trail has ─► copies become segments ─► those before are removed
+//! write renumbered copies ─► save the audit trail's position in `behind` ─► rename the copies ─► remove the old segments
 //! ```
 //!
 //! The numbers have no gaps, because the rule that applies a batch requires consecutive notes. `fallocate` would not spare the

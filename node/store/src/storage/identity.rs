@@ -1,7 +1,7 @@
 //! This node's identity file. It is written first and lies outside log and state, so that the node notices a wiped
 //! disk.
 //!
-//! The file is one line of JSON and one line with its BLAKE3, for a person to read and a machine to check.
+//! The file is one line of JSON and one line with its BLAKE3, for a person to read and a program to check.
 
 use super::fs::{FsError, read_bounded, write_durably};
 use plantao_domain::upgrade::LEVEL_FIRST;

@@ -6,7 +6,7 @@
 //! 0x00 0x01                                   the membership row, one
 //! 0x00 0x02                                   the checksum row, one
 //! 0x01 | key length u16 BE | key | part u16 BE   one part of a row whose value is longer than PART_BYTES
-//! 0x02 | snapshot id[16] | part u32 BE        never a row: the context under which a snapshot part is sealed
+//! 0x02 | snapshot id[16] | part u32 BE        never a row: the context under which a snapshot part is encrypted
 //! 0x10 ..= 0xEF                               domain rows, under the key that the domain chose
 //! 0xF0 ..= 0xFF                               kept free
 //! ```

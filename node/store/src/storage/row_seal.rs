@@ -9,10 +9,10 @@ pub struct OpenError;
 /// Encrypts values at rest. Implementations bind the node, the cluster and the row key, so that a ciphertext that is moved to
 /// another row or another node fails to decrypt.
 pub trait RowSeal: Send + Sync {
-    /// Seals `plaintext` for `row_key`. Sealing the same bytes twice gives different bytes.
+    /// Encrypts `plaintext` for `row_key`. Encrypting the same bytes twice gives different bytes.
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8>;
 
-    /// Opens the output of [`RowSeal::seal`] for the same row key. Never panics, whatever the input.
+    /// Decrypts the output of [`RowSeal::seal`] for the same row key. Never panics, whatever the input.
     fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError>;
 
     /// The secret key of the checksum over the encrypted rows. It is the same at each start.

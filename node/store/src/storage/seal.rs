@@ -2,10 +2,10 @@
 
 /// Encrypts log payloads at rest with the node's storage key, and binds them to their log index.
 pub trait PayloadSeal: Send + Sync {
-    /// Seals `plaintext` for the log index `index`. The result is at most 256 bytes longer than the plaintext.
+    /// Encrypts `plaintext` for the log index `index`. The result is at most 256 bytes longer than the plaintext.
     fn seal(&self, index: u64, plaintext: &[u8]) -> Vec<u8>;
 
-    /// Opens the output of [`seal`](Self::seal) for the same `index`.
+    /// Decrypts the output of [`Self::encrypt`] for the same `index`.
     fn open(&self, index: u64, sealed: &[u8]) -> Result<Vec<u8>, OpenError>;
 }
 

@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! StateStore (this file)         what the rest of the node uses, as Arc<dyn StateStore>
-//!   └ SealedState (state/sealed)   every rail: seal, split, count, digest, meta row, poison, freeze, install
-//!       └ Engine (state/engine)      raw bytes; state_fjall and state_layered implement it
+//!   └ EncryptedState (encrypted)   the safety checks: encrypt, split, count, digest, meta row, poison, freeze, install
+//!       └ Engine (engine)          raw bytes; `backends` implements it
 //! ```
 
 use super::fs::FsError;

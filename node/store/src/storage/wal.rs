@@ -2,7 +2,7 @@
 //! it and its submodules name the log engine.
 //!
 //! ```text
-//! Wal (async, many handles) ──► image: state and recent entries, readable at once
+//! Wal (async, many handles) ──► memory log: state and recent entries, readable at once
 //!                          └──► writer thread ──► engine (raft-log) ──► fdatasync ──► callbacks
 //!                                            └──► watermark, outside the log
 //! ```
@@ -431,7 +431,7 @@ impl Wal {
         closed.await.unwrap_or(Err(WalError::Closed))
     }
 
-    /// Updates the image and queues the matching disk job under one lock, so that memory and disk see the same order.
+    /// Updates the memory log and queues the matching disk job under one lock, so that memory and disk see the same order.
     async fn enqueue(&self, prepare: impl FnOnce(&mut MemoryLog) -> Result<Job, WalError>) -> Result<(), WalError> {
         let room = self.0.jobs.reserve().await.map_err(|_| self.stopped())?;
         let mut image = self.0.shared.image();

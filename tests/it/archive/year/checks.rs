@@ -7,7 +7,7 @@ use plantao_client::Id;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The machine that reads disks. It belongs to no cluster.
+/// The server that reads disks. It belongs to no cluster.
 pub(super) const LAPTOP: &str = "laptop";
 
 impl Year {

@@ -106,7 +106,7 @@ struct Year {
     people: Option<People>,
     /// The operator's computer. Each restore has a new one.
     office: String,
-    /// Machines by the names of their nodes.
+    /// Servers by the names of their nodes.
     machines: BTreeMap<&'static str, String>,
     /// The nodes that are switched off.
     off: BTreeSet<&'static str>,

@@ -1,7 +1,7 @@
 //! *Cópias*: the clinician whom a request names downloads the patient's copy.
 //!
 //! ```text
-//! node ─► desk::copy::export ─► Pipe (a blocking thread) ─► a few pieces in a channel ─► browser
+//! node ─► the copy's export ─► Pipe (a blocking thread) ─► a few pieces in a channel ─► browser
 //! ```
 //! The body ends cleanly only after the export has succeeded. Any other end breaks the connection, so that the browser reports a
 //! failed download instead of saving half a ZIP.

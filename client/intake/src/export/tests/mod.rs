@@ -21,7 +21,7 @@ const ALLERGY: &str = r#"{"resourceType":"AllergyIntolerance","id":"a1","code":{
 const PATIENTS: &str = "Código;Nome;Nascimento\n1042;Maria Silva;15/03/1985\n1043;João Souza;25/01/1981\n";
 const JPEG: &[u8] = b"\xff\xd8\xff\xe0\0\x02\xff\xd9";
 
-/// Fixes the seed, so that every machine runs the same cases.
+/// Fixes the seed, so that every host runs the same cases.
 pub(crate) fn seeded(cases: u32) -> Config {
     Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
 }

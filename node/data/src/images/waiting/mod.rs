@@ -4,7 +4,7 @@
 //! intake: chunk ─► type, size, SHA-256 ─► part in the outbox … ─► thumbnail ─► entry ─► answer: provisional
 //! deliver: parts ─► the ordinary upload, in its author's name ─► two sites ─► result
 //! ```
-//! A waiting file is never acknowledged. `requests::outbox` keeps its parts and shows it in the forecast.
+//! A waiting file is never acknowledged. `crate::outbox` keeps its parts and shows it in the forecast.
 
 mod deliver;
 mod intake;

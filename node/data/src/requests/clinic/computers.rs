@@ -1,4 +1,4 @@
-//! Creates, checks and decrypts the passwords of the clinic's other computers. `images::repositories` has their files.
+//! Creates, checks and decrypts the passwords of the clinic's other computers. `repositories` has their files.
 
 use crate::requests::pipeline::content;
 use crate::requests::pipeline::seal::Binding;

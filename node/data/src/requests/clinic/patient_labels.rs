@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! label ─► a UUID?                               ─► itself
-//!       ─► registered under the secret id?       ─► that        HMAC under the network's search key
+//!       ─► registered under the secret id?       ─► that        HMAC under the cluster's search key
 //!       ─► registered under the public hash?     ─► that        ids that the client derived itself
 //!       ─► the secret id
 //! ```

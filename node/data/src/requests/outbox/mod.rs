@@ -1,11 +1,11 @@
 //! Provisional work of a unit whose node has no majority (docs/decisions/replication.md).
 //!
 //! ```text
-//! write ─► accept: the real rules on the forecast ─► entry, sealed and synced ─► answer: provisional
+//! write ─► accept: the real rules on the forecast ─► entry, encrypted, synced ─► answer: provisional
 //!                        ▲                                │ queue
 //! read ──► forecast: the rows, with the queue applied ◄───┤
 //!                                                         ▼ the link is back
-//!          deliver: one at a time, sealed anew ─► log ─► result, or pending item ─► pending, resolve: a person decides
+//!          deliver: one at a time, encrypted again ─► log ─► result, or pending item ─► pending, resolve: a person decides
 //! ```
 //! The outbox keeps requests, not commands, because keys and versions may differ by the time of delivery. A [`Requests`] handle
 //! sees either the node's rows or one forecast, so all reads and all encryption work on both. `crate::images` receives and

@@ -1,4 +1,4 @@
-//! The time limit of provisional work (its *term*, unrelated to a Raft term), and the data that staff may read in each phase.
+//! The time limit of provisional work, and the data that staff may read in each phase.
 //!
 //! ```text
 //! last contact ── usual ──► accept_for ── extended, by a manager ──► at most 14 days ── overdue ──►

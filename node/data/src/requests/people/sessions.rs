@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 /// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
-/// provisional work, `outbox::term` sets the limits instead.
+/// provisional work, `outbox::time_limit` sets the limits instead.
 const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
 const CHECKS_AT_ONCE: usize = 2;
 /// Failed attempts before a local lockout, on a node that cannot count failures in the log.

@@ -4,10 +4,10 @@
 //! time.
 //!
 //! ```text
-//! not_after ≥ cluster time                      as it came
-//! not_after < the time of day                   as it came: expired
+//! not_after ≥ cluster time                      unchanged
+//! not_after < the time of day                   unchanged: expired
 //! decided before, and still kept                the limit that is kept with it, or else the answer itself
-//! maybe decided before, and forgotten           as it came: expired
+//! maybe decided before, and forgotten           unchanged: expired
 //! else                                          cluster time + 10 minutes
 //! ```
 //!
@@ -23,7 +23,7 @@
 //!   because each has a limit of `N` or later.
 //! - **No outcome is stored, and purging has passed `N`**: a jump forwards while all nodes were stopped may have purged it. The
 //!   audit trail has every decided request, and [`DecidedRequests`] holds those from before the current cluster time. If they are
-//!   too many, a request counts as new only if no program can have sent it before the trail was read.
+//!   too many, a request counts as new only if no program can have sent it before the audit trail was read.
 //! - **Several translated copies**: cluster time stands still while it is ahead, so all nodes assign the same limit, whatever
 //!   their own clocks say, and purging does not reach it. If cluster time does advance (another stop, another jump), a node that
 //!   sees the new time also sees all earlier entries, and starts again by looking for a stored outcome.
@@ -75,7 +75,7 @@ pub(in crate::requests) fn translated(times: Times) -> ClusterTime {
     ClusterTime::saturating_from_millis(times.network.millis().saturating_add(Envelope::LIFETIME_MS))
 }
 
-/// Decides a request's limit. `view` must have reached `times.network`, and may be newer.
+/// Decides a request's limit. `view` must have reached `times.cluster_time`, and may be newer.
 pub(in crate::requests) fn limit(
     view: &dyn View,
     times: Times,
@@ -108,7 +108,7 @@ struct DecidedRequests {
 }
 
 impl DecidedRequests {
-    /// Reads the trail backwards.
+    /// Reads the audit trail backwards.
     fn read(view: &dyn View, times: Times, read_at: Instant, entries_max: usize) -> Result<Self, ViewFault> {
         let oldest = times.day.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
         let mut requests = BTreeSet::new();

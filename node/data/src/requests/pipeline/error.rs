@@ -1,4 +1,4 @@
-//! Why a request was not served. Turned into a gRPC status in one place ([`plantao_node_services::api`]).
+//! Why a request was not served. `grpc::convert` turns each error into a gRPC status.
 
 use plantao_client_core::time::format_rfc3339;
 use plantao_domain::{ClusterTime, Rejection, ViewFault};

@@ -130,7 +130,7 @@ impl Requests {
         self.key(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
     }
 
-    /// The patient of an object that must exist.
+    /// Returns a row that must exist. If this node lacks the row, it catches up once before it rejects the request.
     pub(in crate::requests) async fn existing_row<T>(
         &self,
         what: ObjectKind,

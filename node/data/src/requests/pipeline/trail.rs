@@ -47,7 +47,7 @@ impl TrailFilter {
     }
 }
 
-/// A part of the trail.
+/// One page of the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TrailPage {
     /// The entries, in sequence order.
@@ -56,7 +56,7 @@ pub struct TrailPage {
     pub next_sequence: u64,
 }
 
-/// The result of verifying the whole trail.
+/// The result of verifying the whole audit trail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TrailCheck {
     /// The number of correctly chained entries.
@@ -71,7 +71,7 @@ impl Requests {
     /// Returns up to `size` entries from a sequence number on. A selective filter may return fewer.
     ///
     /// # Errors
-    /// The caller may not read the trail there, or the state cannot be read.
+    /// The caller may not read the audit trail there, or the state cannot be read.
     pub async fn trail(
         &self,
         actor: &Actor,
@@ -157,7 +157,7 @@ impl Requests {
     /// Follows the chain of digests through all entries up to a log index.
     ///
     /// # Errors
-    /// The caller may not read the trail, or the state cannot be read.
+    /// The caller may not read the audit trail, or the state cannot be read.
     pub async fn check_trail(&self, actor: &Actor, index: u64) -> Result<TrailCheck, Error> {
         self.may_read(actor, Module::Audit, actor.unit, Object::Many, None).await?;
         let state = Arc::clone(self.state());

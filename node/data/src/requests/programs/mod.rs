@@ -1,7 +1,7 @@
 //! Programs that sign in with a secret: their tokens, how far they reach, and what they read (docs/decisions/security.md).
 //!
 //! ```text
-//! Selection ─► candidates, in a stable order ─► `reach`: may the program see it? ─► open ─► note each read ─► page
+//! Selection ─► candidates, in a stable order ─► `reach`: may the program see it? ─► decrypt ─► audit each read ─► page
 //! ```
 
 mod candidates;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! start ─► list all patients ──────────────────┐
-//! the audit trail ─► patients who have changed ─┴─► open the demographics ─► table
+//! the audit trail ─► patients who have changed ─┴─► decrypt the demographics ─► table
 //! ```
 //! A task does this in the background. A search first does any remaining work, so it never sees a table that is older than the
 //! rows. A search is refused only during a long first listing, so that the client asks another node.

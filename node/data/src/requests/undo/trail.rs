@@ -59,7 +59,7 @@ pub(super) fn changed(view: &dyn View, scope: &Scope, since: ClusterTime) -> Res
     Ok(objects)
 }
 
-/// The role and unit with which `id` last acted, within as much of the trail as a plan reads.
+/// Returns the role and unit with which `id` last acted, within the audit entries that a plan may read.
 pub(super) fn last_as(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {

@@ -1,5 +1,5 @@
 //! Schedules checkpoints and snapshots. A checkpoint syncs the applied state, independently of snapshots, so that a
-//! node replays few entries after a power cut. A snapshot lets Raft purge the log. `storage::checkpoint` and
+//! node replays few entries after a power cut. A snapshot lets Raft purge the log. `state::checkpoint` and
 //! `storage::snapshot` write them.
 
 use super::profile::{SNAPSHOT_TIMEOUT, snapshot_distance};

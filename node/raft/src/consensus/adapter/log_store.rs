@@ -50,7 +50,7 @@ impl LogStore {
         Self { is_commit_index_visible: is_shown, ..self }
     }
 
-    /// Reports every append to `pace`.
+    /// Reports every append to the pacer.
     #[must_use]
     pub fn with_pace(self, pace: ReplicationPacer) -> Self {
         Self { pace, ..self }

@@ -1,4 +1,4 @@
-//! Implements the parts that openraft needs from an application: types, settings, log, state machine and network.
+//! Implements the local parts that openraft needs from an application: types, settings, log and state machine.
 
 pub(super) mod checkpoints;
 pub mod convert;

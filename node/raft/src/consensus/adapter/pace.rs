@@ -2,7 +2,7 @@
 //! instead.
 //!
 //! ```text
-//! entries ─► their answer ─► more entries, somebody who waits for it, or HELD_MAX later ─► next request
+//! entries ─► their answer ─► more entries, a waiting reader, or COMMIT_DELAY_MAX ─► next request
 //! ```
 //! openraft would send that message at once. With one client writing at a time, these are half of all messages, and the
 //! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
@@ -58,7 +58,7 @@ impl std::fmt::Debug for Majority {
 }
 
 impl ReplicationPacer {
-    /// Creates a pace that uses the transport's measured round-trip times.
+    /// Creates a pacer that uses the transport's measured round-trip times.
     pub fn with_round_trips(round_trips: RoundTrips) -> Self {
         Self { round_trips, ..Self::default() }
     }

@@ -14,7 +14,7 @@ use openraft::{Config, SnapshotPolicy};
 #[serde(rename_all = "lowercase")]
 pub enum Timers {
     /// 250/800/1200 ms, for units joined by ordinary internet links. They replace a leader within 3 s where
-    /// `succession` does not do it sooner.
+    /// `fast_failover` does not do it sooner.
     #[default]
     Wan,
     /// 100/400/600 ms, for nodes in one building: within 1.6 s.
@@ -116,7 +116,7 @@ fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapsho
         heartbeat_min_interval: Some(0),
         install_snapshot_timeout: millis(SNAPSHOT_TIMEOUT),
         max_payload_entries: PAYLOAD_ENTRIES,
-        // [`super::checkpoints::snapshots`] triggers the snapshots, because their distance depends on the number of rows.
+        // `snapshot_tasks` triggers the snapshots, because their distance depends on the number of rows.
         snapshot_policy: SnapshotPolicy::Never,
         // Keep some entries, so that a node that was down briefly needs no snapshot.
         max_in_snapshot_log_to_keep: snapshot_entries / 4,

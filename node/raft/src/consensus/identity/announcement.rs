@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! start ─► Hello to every member ─► again, until each running voter has saved this start ─► save theirs ─► Raft
-//! stop  ─► no more entries ─► Hello to every member ─► save how far they are
+//! stop  ─► no more entries ─► Hello to every member ─► save the members' progress
 //! ```
 //! A voter that is off is not waited for. It asks for the others' starts itself when it returns.
 

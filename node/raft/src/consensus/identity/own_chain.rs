@@ -1,4 +1,4 @@
-//! Reads this node's audit digests from its rows, for the comparison in [`super::chains`].
+//! Reads this node's audit digests from its rows, for the comparison in `digest_comparison`.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};

@@ -3,8 +3,8 @@
 //! since (docs/decisions/replication.md).
 //!
 //! ```text
-//! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?
-//! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
+//! outgoing messages carry this node's progress               incoming messages ─► `peer_memory` ─► accepted or ignored
+//! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no leadership
 //! ```
 //! If two servers run under one node id, each peer accepts the server that it hears first, so peers may disagree. The leader
 //! decides: its Hello says which start of each node it accepts.

@@ -2,11 +2,11 @@
 //! keeps running, so that `status` can show it and operators can read its disk.
 //!
 //! ```text
-//! another node says                       suspended until
-//! entries or a vote are lacking           it joins anew: written down
-//! a start is lacking                      that node takes it back, or the leader works with this start
-//! a clone runs                            the same, or that node is silent. After 5 s under a leader: until it is started again
-//! committed entries are other ones there  it joins anew, or the network goes on with this disk: written down
+//! a peer reports                          suspended until
+//! missing entries or a missing vote       this node joins again; recorded on disk
+//! a missing start                         the peer withdraws its report, or the leader accepts this start
+//! a running clone                         the same, or the peer is silent. After 5 s under a leader: this node restarts
+//! conflicting committed entries           this node joins again, or a quorum recovery uses this disk; recorded on disk
 //! ```
 //! A peer that has just started may have heard the clone first. So this node believes the leader rather than its followers.
 

@@ -1,7 +1,7 @@
 //! Tracks whether each node can store and apply entries, as it reports in its Hellos. A node that responds may still not work.
 //!
 //! ```text
-//! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
+//! its disk is full, hangs or refuses   it counts towards no majority, does not lead, and forwards its callers
 //! its disk is too slow for a vote      it counts as no spare, and leadership does not return to it
 //! it applies entries late              it is not handed the leadership, and imports wait for it
 //! its memory is nearly used up         imports slow down
@@ -122,7 +122,7 @@ struct FitnessState {
     gave_up_at: Option<Instant>,
 }
 
-/// The reports of the peers, and what `stalled_lead` found out about this node.
+/// The reports of the peers, and what `stalled_leader` found out about this node.
 #[derive(Default)]
 pub(in crate::consensus) struct LeaderFitness(Mutex<FitnessState>);
 

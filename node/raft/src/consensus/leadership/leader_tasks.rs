@@ -5,14 +5,14 @@
 //! every 500 ms, on the leader:  drained, or a switchover is due ──────────────────────────┐ at once
 //!                               paused or in maintenance: nothing more                    │
 //!                               clock off from a majority that agrees ────────────────────┤ for 2 s
-//!                               low on room, and another voter is not ────────────────────┤ for 2 s
+//!                               low on disk space, and another voter is not ──────────────┤ for 2 s
 //!                               another voter reaches more members ───────────────────────┤ for 2 s
-//!                               the preferred voter lacks nothing ────────────────────────┤ for 10 s
-//!                               keyless, and a keyed voter could lead ────────────────────┴ for 2 s ─► transfer
+//!                               the preferred voter has caught up ────────────────────────┤ for 10 s
+//!                               no root key here, and a voter that has it could lead ─────┴ for 2 s ─► transfer
 //!                               clock off, and no majority agrees on another ─► warn
 //! ```
-//! The last two reasons never move the leadership to a voter with worse links (`leader_reach`). `stalled_lead` handles a leader
-//! that cannot write.
+//! The last two reasons never move the leadership to a voter with worse links (`leader_reach`). `stalled_leader` handles a
+//! leader that cannot write.
 
 use std::future::Future;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Decides which node leads and which nodes vote: leadership transfers, membership changes, and a node's fitness to lead.
+//! The tasks that decide which node leads: automatic leadership transfers, fast failover, and the timing of each change.
 
 pub mod disk_space;
 pub(super) mod disk_timer;

@@ -7,9 +7,9 @@
 //! transfer ─► another node leads in time: done
 //!          └► nobody does: vote for the named node, which makes this node a follower ─► stand for election
 //! ```
-//! During a pause, a node starts an election only while the leadership is *open*, which means that no node can continue
+//! During a pause, a node starts an election only while the leadership is *vacant*, which means that no node can continue
 //! it. Each node finds that out by itself: from its vote, from the transfer request, which goes to every voter, or from
-//! the log, which announces a handover. A node that is stopping does not stand: it would take the open leadership, and
+//! the log, which announces a handover. A node that is stopping does not stand: it would take the vacant leadership, and
 //! end with it.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -82,7 +82,7 @@ fn vote_for(to: u64, from: u64, term: u64) -> VoteRequest<TypeConfig> {
 
 impl Consensus {
     /// Whether this node may start an election while automatic elections are paused, because no node can continue the last known
-    /// leadership. A node that was the leader when it stopped finds its own leadership open after the restart.
+    /// leadership. A node that was the leader when it stopped finds its own leadership vacant after the restart.
     pub fn is_leadership_vacant(&self) -> bool {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -120,8 +120,8 @@ impl Consensus {
         self.0.transfers.open(term);
     }
 
-    /// Marks the leadership as open if no leader is heard and this node refused a pre-vote from a shorter log. During a pause, no
-    /// node could be elected otherwise, because this node would never stand.
+    /// Marks the leadership as vacant if no leader is heard and this node refused a pre-vote from a shorter log. During a pause,
+    /// no node could be elected otherwise, because this node would never stand.
     pub(in crate::consensus) fn note_pre_vote(&self, asked: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
         let silent = || self.leader_heard_at().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > asked && !self.leads() && silent() {

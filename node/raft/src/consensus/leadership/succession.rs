@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! the leader's last append call ends ─► its port refuses ────┬─► a majority of the voters sees the same ─► rank
-//! its heartbeat is late (`silence`) ─► it answers no probe ──┘      an election that ignores the lease ◄────┘
+//! its heartbeat is late ─► it answers no probe ──────────────┘      an election that ignores the lease ◄────┘
 //! ```
 //! The lease only keeps a candidate from unseating a working leader. Reads do not depend on it, because each read asks
 //! a majority (ReadIndex). A needless election therefore costs a moment and breaks no promise. A node starts at most

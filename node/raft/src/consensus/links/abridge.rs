@@ -3,7 +3,7 @@
 //! tell, and every check keeps its pace.
 //!
 //! ```text
-//! steps = by how much each clock has moved | for each link report that is no news: node, age, by how much its links have aged
+//! steps = by how much each clock has moved | for each unchanged link report: node, age, by how much its links have aged
 //! ```
 //! An abridged message has only `steps`, and the link reports that have changed.
 

@@ -1,5 +1,5 @@
 //! The Hello call, in which nodes exchange their identity, their progress and the formats that they read. Link
-//! monitoring, version checks, incarnation checks and `recognition` all send it, and each uses its own part of the
+//! monitoring, version checks, incarnation checks and `rollback_detector` all send it, and each uses its own part of the
 //! response.
 
 use std::sync::atomic::{AtomicBool, Ordering};

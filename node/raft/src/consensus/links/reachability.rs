@@ -3,9 +3,9 @@
 //!
 //! ```text
 //! every second: Hello, from a voter to every member, from a learner to every voter
-//!     question and answer carry what either side knows: its own report, and those of others with their age
-//! cut:          one end has not reached the other for 5 s, the other has told something since and has reached somebody
-//!               for as long, and the reports at hand are those of a majority of the voters
+//!     request and response carry what either side knows: its own report, and those of others with their age
+//! cut:          one end has not reached the other for 5 s, the other has reported since and has reached some node
+//!               for as long, and this node has reports from a majority of the voters
 //! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
 //! ```
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that accept

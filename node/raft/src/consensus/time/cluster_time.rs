@@ -3,7 +3,7 @@
 //! ```text
 //! own clock ─► corrected by a majority's ─► at most steady + skew ─► never before the last entry ─► stamp
 //!                                                  ▲
-//!                a program's clock and one of ours agree on a later time: that one
+//!                a later time, if a client's clock and one of the cluster's agree on it
 //! ```
 //! **A jump forwards.** While the cluster runs, the clocks of a majority may jump by hours. A stamp follows them by at most the
 //! allowed skew ([`SteadyClock`](super::steady::SteadyClock)). After all nodes have stopped, none remembers the steady time, so

@@ -1,4 +1,4 @@
-//! Cluster time: the clock with which the leader stamps entries, and how far the nodes' clocks differ.
+//! The inputs of cluster time: a clock that does not jump, and how far the nodes' clocks differ.
 
 pub mod clock_skew;
 pub mod clocks;

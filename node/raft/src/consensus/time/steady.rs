@@ -6,7 +6,7 @@
 //!                    └────────────────┘                        do not add up skews, and neither do leaders
 //! steady   ──────────────────────────────────
 //! ```
-//! [`cluster_time`](super::cluster_time) describes the other inputs of a stamp.
+//! `handle::cluster_time` describes the other inputs of a stamp.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 /// The steady time moves towards the wall clocks by 1 ms in this many. That is twice the fastest correction of time services (500
 /// ppm), and lets wrong clocks move the steady time by only 4 s an hour.
 const SLEW_RATE_DIVISOR: i64 = 1_000;
-/// How old a mark must be before a new one replaces it, so that parts of a millisecond do not get lost.
+/// How old a reading must be before a new one replaces it, so that parts of a millisecond do not get lost.
 const MARK_MS_MIN: i64 = 10_000;
 
 /// A steady time, and the monotonic instant at which it was read.

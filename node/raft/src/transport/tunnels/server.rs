@@ -33,9 +33,9 @@ const RECHECK_EVERY: Duration = Duration::from_secs(2);
 /// The ports of this node that tunnels may reach.
 #[derive(Clone, Debug)]
 pub struct TunnelTargets {
-    /// `None` if the public port is closed to other computers.
+    /// `None` if the public port is closed to other hosts.
     pub public: Option<ConnectionSender>,
-    /// `None` if the admin port is closed to other computers.
+    /// `None` if the admin port is closed to other hosts.
     pub admin: Option<ConnectionSender>,
     pub peer: ConnectionSender,
     /// The web app, for the gateway's visitors. `None` on a node that only relays.

@@ -11,7 +11,7 @@ fn letter_of_silence(it: &Finding) -> Trouble {
 kinds! {
     NO_NEWS(): Unknown => {};
 
-    // It saves.
+    // Claim: the node saves writes.
     MEMBER_SILENT(name, is_unit, spare): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
         topic: "silent-{node}", letter: Some(letter_of_silence), task: tasks::SILENT,
@@ -93,14 +93,14 @@ kinds! {
         claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::LISTED,
     };
 
-    // Its staff reach it. `pages` has the causes that only the unit itself knows.
+    // Claim: the unit's staff reach their web app. `pages` has the causes that only the unit itself knows.
     NO_PAGE(): Limit => {};
     PAGE_UNCHECKED(): Limit => {};
     PAGE_FAULT(): Fault(Today) => {
         claim: Some(Reached), is_symptom: true, id: "claim-reached", mail: Separately, task: tasks::LISTED,
     };
 
-    // A server is spare.
+    // Claim: the cluster can lose a server.
     NO_SPARE(): Effect => {};
     PAUSED(): Fault(Today) => {
         check: "D36 paused", claim: Some(Spare), scope: Leader, id: "paused", task: tasks::PAUSED,
@@ -111,12 +111,12 @@ kinds! {
     CROWDED_SITE(site): Missing(Risk) => { check: "D37 one-site", scope: Leader, task: tasks::CROWDED_SITE };
     ONE_HUB(name): Limit => { check: "D12 hub", scope: Leader, task: tasks::ONE_HUB };
 
-    // Its staff would go on. The gateway's checks have the remedies.
+    // Claim: the unit's staff could fail over. The gateway's checks have the remedies.
     NO_DOOR(key): Limit => {};
     DOOR_LACKS(key): Effect => {};
     BROWSERS_UNREADY(ready, all): Effect => {};
 
-    // It can send e-mail.
+    // Claim: the node can send e-mail.
     NO_MAIL(): Limit => {};
     MAIL_RETRIED(): Task(Soon) => { id: "claim-mail", mail: NotSent, task: tasks::LISTED };
     MAIL_FAILS(): Fault(Today) => {
@@ -124,20 +124,20 @@ kinds! {
         can_work: can_work::WITHOUT_MAIL, task: tasks::LISTED,
     };
 
-    // All nodes hold the same data.
+    // Claim: all nodes hold the same data.
     DATA_DIFFER(one, other): Fault(Stopped) => {
         code: code::DATA_DIFFER, claim: Some(SameData), scope: Anyone, checksum_of: "{one}and{other}holddifferentdata",
         mail: Sent, task: tasks::DATA_DIFFER,
     };
     UNCOMPARED(names): Unknown => {};
 
-    // Every file has two sites.
+    // Claim: every file is at two sites.
     ONE_SITE(): Limit => {};
     FILES_AT_RISK(count): Fault(Today) => {
         claim: Some(TwoSites), is_symptom: true, scope: Leader, mail: After(3_600), task: tasks::IMAGES,
     };
 
-    // It keeps its keys in memory only.
+    // Claim: the server keeps its keys in memory only.
     UNLOCKED(name): Missing(Today) => {
         claim: Some(Locked), scope: Leader, id: "unlocked-{node}", settle: Tick, task: tasks::UNLOCKED,
     };

@@ -1,4 +1,4 @@
-//! Judges the claims about one computer from what this node has heard of it. Pure.
+//! Judges the claims about one server from that server's reports. The functions are pure.
 
 use super::causes;
 use super::state::State::{self, Fails, Unknown};
@@ -14,27 +14,27 @@ use plantao_text::claims::Claim;
 pub(super) struct Computer {
     pub(super) name: String,
     pub(super) is_unit: bool,
-    /// `None` while it is silent.
+    /// `None` while the node is silent.
     pub(super) signs: Option<Signs>,
-    /// Why its last run or start has failed, by its own report.
+    /// The node's own report of why its last run or start failed.
     pub(super) failure: Option<Text>,
-    /// A temporary relay answers in its place.
+    /// A temporary relay answers in the node's place.
     pub(super) has_stand_in: bool,
-    /// How far it has verified its rows, while it does so.
+    /// The progress of the node's row verification, while that runs.
     pub(super) verified_percent: Option<String>,
     pub(super) disk: Option<DiskFault>,
-    /// Another voter may need its vote, and its disk is too slow for that.
+    /// Another voter may need this node's vote, and this node's disk is too slow to give it in time.
     pub(super) votes_late: bool,
-    /// It has not worked for long since the last of several outages.
+    /// Set if the node had several outages, and has worked only briefly since the last one.
     pub(super) unsteady: Option<Finding>,
 }
 
-/// What holds for all computers.
+/// The evidence that applies to all servers.
 #[derive(Clone, Default)]
 pub(super) struct Network {
-    /// Without that, this node cannot tell a silent computer from its own cut line.
+    /// Without a majority, this node cannot tell a silent server from a failure of its own internet link.
     pub(super) has_majority: bool,
-    /// So many disks are full that nothing is written.
+    /// Set if full disks prevent all writes.
     pub(super) full_disks: Option<Finding>,
     /// How many more nodes may fail.
     pub(super) spare: usize,
@@ -46,12 +46,12 @@ pub(super) struct Network {
 }
 
 impl Computer {
-    /// Whether it may count towards a spare.
+    /// Whether the node counts towards the cluster's fault tolerance.
     pub(super) fn stores(&self) -> bool {
         self.has(Sign::Stores) && !self.has(Sign::WouldNotStart) && !self.votes_late && self.unsteady.is_none()
     }
 
-    /// Whether it can write for a patient, which only a unit with the root key can.
+    /// Whether the node can write patient data, which only a unit with the root key can.
     pub(super) fn serves(&self) -> bool {
         self.is_unit && self.stores() && self.has(Sign::HasRootKey)
     }
@@ -79,7 +79,7 @@ impl Computer {
         faults.into_iter().flatten().next().map_or(State::from_evidence(Claim::Saves, signs.age), Fails)
     }
 
-    /// Whether it is a unit that has found itself without the root key.
+    /// Whether the node is a unit that reports that it lacks the root key.
     pub(super) fn is_sealed(&self) -> bool {
         self.is_unit && self.has(Sign::Attests) && !self.has(Sign::HasRootKey)
     }

@@ -23,7 +23,7 @@ const REST_FACTOR: u32 = 10;
 
 /// The result of the last count.
 pub(super) struct Count {
-    /// The image directories that it has counted.
+    /// The image directories that the count covered.
     holders: Holders,
     at_risk: usize,
 }
@@ -32,7 +32,7 @@ impl Claims {
     pub(super) async fn count_files(&self) {
         let mut rest = Duration::ZERO;
         loop {
-            // Rows that cannot be read stop the node.
+            // A read error can be ignored here, because unreadable rows stop the node.
             let holders = self.holders().unwrap_or_default();
             let age_max = match self.0.files.last() {
                 Some((_, last)) if last.holders != holders => Duration::ZERO,

@@ -1,4 +1,4 @@
-//! Judges all claims at a steady pace, for the metrics, and so that each failure has a beginning before anybody asks.
+//! Judges all claims periodically. This feeds the metrics, and records when each failure began even if no client asks.
 
 use super::{Claims, Judged};
 use metrics::gauge;
@@ -13,7 +13,7 @@ impl Claims {
     pub(super) async fn watch(&self) {
         loop {
             let this = self.clone();
-            // Rows that cannot be read stop the node.
+            // A read error can be ignored here, because unreadable rows stop the node.
             let all =
                 plantao_node_base::work::blocking(move || this.all().unwrap_or_default()).await.unwrap_or_default();
             let all = Vec::from_iter(all.iter().map(Judged::wire));

@@ -45,12 +45,12 @@ use std::time::Duration;
 use steadiness::Recent;
 use tokio::time::Instant;
 
-/// One late Hello is no news.
+/// A node counts as silent after this time, which tolerates one late Hello.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// The last signs of a node that has stopped may still be on their way for this long.
 const LAST_SIGNS_WITHIN: Duration = Duration::from_secs(2);
 
-/// Where the evidence comes from.
+/// The components that supply the evidence.
 pub struct Parts {
     pub requests: Requests,
     pub outages: Outages,
@@ -61,24 +61,24 @@ pub struct Parts {
     /// The folder of the Raft log.
     pub log: PathBuf,
     pub start_check: Arc<StartCheck>,
-    /// `notices.after`.
+    /// The setting `notices.after`.
     pub after: Duration,
     /// Whether the settings keep this node's keys in the memory of a locked server.
     pub has_keys_in_memory: Box<dyn Fn() -> Option<bool> + Send + Sync>,
 }
 
-/// For each claim that does not hold, its cause and since when this node has seen that.
+/// For each claim that does not hold: its cause, and when this node first saw that cause.
 type Onsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
 
 struct Shared {
     parts: Parts,
     onsets: Mutex<Onsets>,
     files: Cached<files::Count>,
-    /// Why each of these nodes cannot run, and when it said so.
+    /// Why each of these nodes cannot run, and when it reported that.
     failures: Mutex<BTreeMap<u64, (Instant, Text)>>,
 }
 
-/// Cheap to clone.
+/// Judges the cluster's claims. Cheap to clone.
 #[derive(Clone)]
 pub struct Claims(Arc<Shared>);
 
@@ -87,7 +87,7 @@ impl Claims {
         Self(Arc::new(Shared { parts, onsets: Mutex::default(), files: Cached::default(), failures: Mutex::default() }))
     }
 
-    /// Never returns.
+    /// Collects evidence and judges the claims in the background. Never returns.
     pub async fn run(self) {
         self.announce_unserved().await;
         tokio::join!(self.witness(), self.watch(), self.count_files());
@@ -102,7 +102,7 @@ impl Claims {
         self.0.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), why));
     }
 
-    /// In the order in which reports show them.
+    /// Judges all claims, in the order in which reports show them.
     pub(crate) fn all(&self) -> Result<Vec<Judged>, Error> {
         let (status, mut judged) = (self.consensus().status(), self.of_computers()?);
         judged.push(Judged::new(Claim::Spare, 0, "", self.spare(&status)?));
@@ -119,12 +119,12 @@ impl Claims {
         Ok(self.dated(judged))
     }
 
-    /// Those of [`Self::of_computers`] that are about this node.
+    /// Returns the claims of [`Self::of_computers`] that are about this node.
     pub(crate) fn own(&self) -> Result<Vec<Wire>, Error> {
         Ok(self.of_computers()?.iter().filter(|one| one.node == self.consensus().node()).map(Judged::wire).collect())
     }
 
-    /// Whether each saves, is reached, and can send e-mail.
+    /// Judges for each server whether it saves writes, is reachable, and can send e-mail.
     pub(crate) fn of_computers(&self) -> Result<Vec<Judged>, Error> {
         let (consensus, status) = (self.consensus(), self.consensus().status());
         let links = links::known(consensus, &status);
@@ -155,35 +155,35 @@ impl Claims {
         Ok(self.dated(judged))
     }
 
-    /// Whether this node's last contact with the mail server has failed.
+    /// Whether the last contact of `node` with the mail server failed.
     pub(crate) fn lacks_mail_server(&self, status: &Status, node: u64) -> bool {
         self.signs(status, node).is_some_and(|signs| signs.has(Sign::MailRetried) || signs.has(Sign::MailFails))
     }
 
-    /// Whether a majority has just confirmed a read of this node.
+    /// Whether a majority has just confirmed a read of `node`.
     pub(crate) fn is_confirmed(&self, node: u64) -> bool {
         self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(Sign::Confirmed))
     }
 
-    /// The first node that could empty the outbox.
+    /// Returns the first node that could send the queued notices.
     pub(crate) fn first_sender(&self, status: &Status) -> Option<u64> {
         let can_send = |signs: Signs| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
         status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
     }
 
-    /// The members that do not count towards a spare.
+    /// Returns the members that do not count towards the cluster's fault tolerance.
     pub(crate) fn unproved(&self, status: &Status) -> Result<BTreeSet<u64>, Error> {
         let computers = self.computers(status, &links::known(self.consensus(), status))?;
         Ok(computers.iter().filter(|(_, computer)| !computer.stores()).map(|(member, _)| member.id).collect())
     }
 
-    /// The units that can write for a patient.
+    /// Returns the units that can write patient data.
     pub(crate) fn serving_units(&self, status: &Status) -> Result<BTreeSet<u64>, Error> {
         let computers = self.computers(status, &links::known(self.consensus(), status))?;
         Ok(computers.iter().filter(|(_, computer)| computer.serves()).map(|(member, _)| member.id).collect())
     }
 
-    /// Whether some unit answers, and has not said that it cannot open patient data.
+    /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_a_unit_open(&self, status: &Status, links: &[Link]) -> Result<bool, Error> {
         let may_open = |unit: &Computer| unit.signs.is_some() && !unit.is_sealed() && !unit.has(Sign::Unserved);
         Ok(self.computers(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
@@ -202,7 +202,7 @@ impl Claims {
         Ok(topology.with_voters(voters.clone()).spare().unwrap_or(0))
     }
 
-    /// Returns the finding that so many disks are full that nothing is written, if that is so.
+    /// Returns a finding if full disks prevent all writes.
     pub(crate) fn full_disks(&self, status: &Status) -> Option<Finding> {
         let voters = status.members.iter().filter(|member| member.voter).count();
         self.consensus()
@@ -217,7 +217,7 @@ impl Claims {
         Ok(crowded_site(voters.iter().map(|(_, row)| row.description.site.as_str())).map(|(site, _)| site.to_owned()))
     }
 
-    /// Returns what a node has just said about itself, or `None` if it is silent.
+    /// Returns the signs that a node has just reported, or `None` if it is silent.
     pub(crate) fn signs(&self, status: &Status, node: u64) -> Option<Signs> {
         let heard = Signs::heard(self.consensus(), status, node, SILENCE_MAX);
         heard.or((node == status.node).then(Signs::default))
@@ -255,7 +255,7 @@ impl Claims {
         Ok(status.members.iter().map(|member| (member, of(member))).collect())
     }
 
-    /// A server may accept every check, and refuse every message. A message from a time without a majority is only late.
+    /// A mail server may accept every check, and refuse every message. A message from a time without a majority is only late.
     fn has_stuck_mail(&self) -> Result<bool, Error> {
         let (condition, due) =
             (self.0.parts.outages.condition(), earlier(self.consensus().time(), mail_check::PATIENCE));
@@ -265,7 +265,7 @@ impl Claims {
             && rows::outbox(self.requests().view())?.iter().any(is_stuck))
     }
 
-    /// Adds what does not fit into this node's signs.
+    /// Adds the details about this node that its signs cannot carry.
     fn in_detail(&self, mut own: Judged) -> Result<Judged, Error> {
         if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
             let outbox = self.requests().outbox_report()?;
@@ -311,7 +311,7 @@ impl Claims {
         Ok(State::Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.with([]))))
     }
 
-    /// Each Hello compares the data of two nodes. Two learners do not greet each other.
+    /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
     fn same_data(&self, status: &Status) -> State {
         let (chains, name) = (self.consensus().chains(), |node| links::name(status, node));
         let is_suspended = self.consensus().rollback_detector().suspension().is_some();
@@ -331,7 +331,7 @@ impl Claims {
         State::from_evidence(Claim::SameData, ages.iter().filter_map(|(_, age)| *age).max().unwrap_or_default())
     }
 
-    /// The rows say whether a unit has a lock. The unit itself looks at its key files, and speaks up if they are on a disk.
+    /// The rows say whether a unit has a lock. The unit itself checks its key files, and reports any that are on a disk.
     fn locked(&self, status: &Status, unit: &MemberStatus) -> Result<State, Error> {
         let (view, node) = (self.requests().view(), NodeId(unit.id));
         if lock::rows::lock(view, node)?.is_none() {
@@ -348,7 +348,7 @@ impl Claims {
         })
     }
 
-    /// `judged` has all subjects of its kinds of claims.
+    /// Adds how long each claim has failed. `judged` must have all subjects of the kinds of claims in it.
     fn dated(&self, mut judged: Vec<Judged>) -> Vec<Judged> {
         let mut onsets = self.0.onsets.lock().unwrap_or_else(PoisonError::into_inner);
         let before = onsets.clone();

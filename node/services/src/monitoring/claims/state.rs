@@ -20,7 +20,7 @@ pub(crate) struct Evidence {
 }
 
 impl State {
-    /// The thing itself was seen to work this long ago.
+    /// Builds the state of a claim whose subject was last seen to work `age` ago.
     pub(super) fn from_evidence(claim: Claim, age: Duration) -> Self {
         if millis(age) <= claim.fresh_ms() { Self::Holds(Evidence { age }) } else { Self::without_news() }
     }
@@ -49,11 +49,11 @@ pub(crate) struct Judged {
     pub(crate) node: u64,
     pub(crate) subject: String,
     pub(crate) state: State,
-    /// For how long it has not held.
+    /// How long the claim has not held.
     pub(crate) lasting: Duration,
-    /// Until this state ends by itself. Zero without a deadline.
+    /// The time until this state ends by itself, or zero without a deadline.
     pub(super) left: Duration,
-    /// Of a disk or a bucket: the age of the oldest read of any of its files.
+    /// For a disk or a bucket, the time since its least recently verified file was read.
     pub(super) read_age: Option<Duration>,
 }
 
@@ -112,7 +112,7 @@ fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Zero for a negative number.
+/// Converts milliseconds. A negative number becomes zero.
 pub(super) fn duration(ms: i64) -> Duration {
     Duration::from_millis(ms.try_into().unwrap_or(0))
 }

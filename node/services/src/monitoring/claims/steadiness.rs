@@ -1,5 +1,5 @@
-//! Finds the nodes that keep failing, from the outages that each has written to the log. So all nodes agree, also one that has
-//! just started. One long outage is over when it ends, and only its repetition speaks against a node that works now.
+//! Finds the nodes that keep failing, from the outages that each has written to the log. All nodes therefore agree, even one that
+//! has just started. A single outage, however long, does not count against a node that works now. Repeated outages do.
 
 use super::causes;
 use super::state::duration;
@@ -9,18 +9,18 @@ use plantao_domain::notices::{Incident, Outage, stoppages};
 use plantao_domain::{ClusterTime, Interval, View, ViewFault, rows};
 use std::time::Duration;
 
-/// How far back the time without work counts.
+/// Outages count for this long.
 pub(crate) const WINDOW: Duration = Duration::from_secs(600);
-/// An upgrade that goes wrong once takes three.
+/// The limit on starts within the window. An upgrade that is rolled back once takes three starts.
 const STARTS_MAX: usize = 4;
 /// Shorter pauses are elections, or a slow disk during an import.
 const NOTICED_MS: i64 = 3_000;
 
 pub(crate) struct Recent {
     outages: Vec<Outage>,
-    /// Of the whole network.
+    /// The periods in which the whole cluster could not write.
     stoppages: Vec<Interval>,
-    /// An e-mail has closed the outages before the end of an incident.
+    /// Outages before the end of an incident no longer count, because an e-mail has declared them resolved.
     incidents: Vec<Incident>,
     now: ClusterTime,
     after: Duration,
@@ -35,7 +35,7 @@ impl Recent {
         Ok(Self { outages, stoppages, incidents, now, after })
     }
 
-    /// It ends when the node has worked for `notices.after`.
+    /// Returns a finding if `node` keeps failing. The finding ends once the node has worked for `notices.after`.
     pub(super) fn against(&self, node: u64) -> Option<Finding> {
         let topic = format!("silent-{node}");
         let closed = self.closed_at(|known| known == topic);
@@ -55,12 +55,12 @@ impl Recent {
         found.next().map(|(_, times, cause)| cause.with([&times.len()]))
     }
 
-    /// What the earlier stoppages of the whole network add to one that lasts.
+    /// Returns the time that the cluster's earlier stoppages add to an ongoing one.
     pub(crate) fn stopped(&self) -> Duration {
         self.weigh(&self.open_stoppages())
     }
 
-    /// The longest pause between the short stoppages of a network that comes and goes.
+    /// Returns the longest interval between the short stoppages of a flapping cluster.
     pub(crate) fn turn(&self) -> Duration {
         let mut short = self.open_stoppages();
         short.retain(|one| duration(one.length_ms()) < self.after);
@@ -85,7 +85,7 @@ fn is_noticed(outage: &Interval) -> bool {
     outage.length_ms() >= NOTICED_MS
 }
 
-/// The sum of these outages, in which it takes at least three to exceed `limit`.
+/// Sums these outages, each capped so that at least three are needed to exceed `limit`.
 pub(crate) fn repeated(lengths: impl Iterator<Item = Duration>, limit: Duration) -> Duration {
     lengths.map(|length| length.min(limit / 2)).sum()
 }
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
     use plantao_domain::NodeId;
 
-    /// The node is out for these seconds, with 20 between them. A restart has a negative length.
+    /// Returns the finding for outages of these lengths in seconds, 20 seconds apart. A restart has a negative length.
     fn cause(outages: &[i64], calm_seconds: i64) -> Option<&'static str> {
         let (mut second, time) = (0, |second| ClusterTime::saturating_from_millis(second * 1_000));
         let outages = Vec::from_iter(outages.iter().map(|length| {

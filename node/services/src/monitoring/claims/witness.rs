@@ -18,20 +18,20 @@ use tokio::time::{Instant, sleep};
 
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
 const LOOK_AT_FOLDERS_EVERY: Duration = Duration::from_secs(3);
-/// Outlasts an election, and the lag that an import allows a slow voter.
+/// A node counts as up to date for this long, which covers an election and a slow voter's lag during an import.
 const CURRENT_FOR: Duration = Duration::from_secs(6);
 
 /// When this node last showed that it keeps up.
 #[derive(Default)]
 struct Progress {
     confirmed_at: Option<Instant>,
-    /// It has applied what the leader had at this time.
+    /// This node has applied all entries that the leader had at this time.
     current_at: Option<Instant>,
-    /// What the leader had, and when.
+    /// The leader's log index that this node must reach, and when it was seen.
     goal: Option<(u64, Instant)>,
 }
 
-/// What the last look at the node's folders found.
+/// The faults that the last check of the node's folders found.
 #[derive(Default)]
 struct Folders {
     is_log_deleted: AtomicBool,
@@ -116,7 +116,7 @@ impl Claims {
         ]
     }
 
-    /// Each page of this node by its address. While its disk is bad, the node passes their calls on and does not hear them.
+    /// Lists this node's web apps by address. While its disk is bad, the node forwards their calls and does not count them.
     pub(crate) fn reach(&self) -> Vec<(String, Reach)> {
         let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
         self.0
@@ -129,12 +129,12 @@ impl Claims {
     }
 }
 
-/// Sees a read-only folder, and its repair, without waiting for the next image.
+/// Detects a read-only folder, and its repair, without waiting for the next image.
 async fn watch_chunks(chunks: &LocalChunks, are_closed: &AtomicBool) {
     loop {
         let folder = chunks.store().map(|store| store.directory().path().to_owned());
         if let Ok(answer) = blocking(move || folder.map(|folder| access(folder, Access::WRITE_OK))).await {
-            // The node makes a lost folder anew, or has no directory a moment later.
+            // The node recreates a lost folder, or has no directory a moment later.
             let is_open = matches!(answer, Some(Ok(()) | Err(Errno::NOENT)));
             if are_closed.swap(!is_open, Ordering::Relaxed) && is_open {
                 chunks.forget_refusal();

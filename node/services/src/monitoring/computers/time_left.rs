@@ -8,18 +8,18 @@ use plantao_domain::images::Holders;
 use plantao_domain::rows::{self, PartOf};
 use plantao_domain::{ClusterTime, View, ViewFault};
 
-/// The files whose pace counts.
+/// The copy rate is measured over this number of recent files.
 const RECENT_FILES: u64 = 32;
-/// With less, the pace is that of the nodes' looks and not of the link.
+/// With fewer bytes, the rate would measure the nodes' polling interval instead of the link.
 const PACE_BYTES_MIN: u64 = 1 << 20;
 /// A node looks for new files every few seconds.
 const SLACK_MS: u64 = 15_000;
 
-/// How the last files were copied.
+/// The rate at which the last files were copied.
 #[derive(Clone, Copy, Default, Debug)]
 struct Pace {
     bytes: u64,
-    /// The time in which at least one of them was waiting.
+    /// The time in which at least one of those files was waiting.
     busy_ms: u64,
 }
 

@@ -1,4 +1,5 @@
-//! Checks the cluster as this node sees it: the majority, the voters, the links, the clocks and the members' identities. Pure.
+//! Checks the cluster as this node sees it: the majority, the voters, the links, the clocks and the members' identities. The
+//! functions are pure.
 
 use super::facts::{Cluster, Member};
 use crate::monitoring::claims::causes::{self, CROWDED_SITE, DISK_LOW, FEW_VOTERS, ONE_HUB, PAUSED};
@@ -12,11 +13,11 @@ use plantao_text::notices::Trouble;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// An ordinary election is over by then, and so is a node's start.
+/// An ordinary election, or a node's start, is over within this time.
 pub(crate) const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 /// A link that fails in one direction for this long has not merely lost a call.
 const ONE_WAY_AFTER: Duration = Duration::from_secs(5);
-/// Half of the tolerated difference of clocks, and at most so much, is worth a look.
+/// A clock offset is reported above half of the tolerated skew, or above this limit if that is less.
 const CLOCK_DRIFT_MAX: Duration = Duration::from_secs(1);
 /// A member that does not keep up gets its lag named above this number of entries.
 const LAG_MAX: u64 = 1_000;

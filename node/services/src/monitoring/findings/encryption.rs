@@ -1,4 +1,4 @@
-//! Whether a directory lies on an encrypted volume, as far as this computer can tell.
+//! Whether a directory lies on an encrypted volume, as far as this server can tell.
 //!
 //! ```text
 //! directory ─► encrypted by its file system (fscrypt)?
@@ -12,21 +12,21 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// LUKS below LVM below RAID is three.
+/// The limit on stacked devices. LUKS below LVM below RAID has a depth of three.
 const DEPTH_MAX: usize = 16;
 
 /// Whether a directory's volume is encrypted.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Encryption {
-    /// It names what encrypts.
+    /// The name of the encrypting layer.
     Encrypted(&'static str),
-    /// The device, as the system calls it.
+    /// The name of the unencrypted device.
     Plain(String),
-    /// The file system or device below which nothing shows, or why it could not be looked at.
+    /// The file system or device whose lower layers are hidden, or the reason why the inspection failed.
     Unknown(String),
 }
 
-/// Looks at the volumes of both directories; one that the same can be said of is named once.
+/// Inspects the volumes of both directories. Equal results are listed once.
 pub(super) fn of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encryption)> {
     let mut found = vec![(data.display().to_string(), encryption(data))];
     let of_chunks = encryption(chunks);
@@ -41,7 +41,7 @@ pub fn plain_swap() -> Vec<String> {
     super::machine::swap().into_iter().flatten().filter(|name| is_plain_swap(name)).collect()
 }
 
-/// The same of those that `/etc/fstab` turns on.
+/// Like [`plain_swap`], for the swap that `/etc/fstab` turns on at boot.
 pub fn plain_swap_at_boot() -> Vec<String> {
     let path = |line: &str| {
         let [source, _, "swap", options, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
@@ -119,7 +119,7 @@ fn of_file_system(device: PathBuf, sys: &Path) -> Vec<PathBuf> {
     members.find(|members| members.contains(&device)).unwrap_or_else(|| vec![device])
 }
 
-/// What the links of a directory lead to.
+/// Returns the targets of the symlinks in a directory.
 fn below(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     entries.filter_map(|entry| fs::canonicalize(entry.path()).ok()).collect()
@@ -130,7 +130,7 @@ fn all_encrypted(devices: &[PathBuf], depth: usize) -> Option<bool> {
     each.map(|each| each.into_iter().all(|encrypted| encrypted))
 }
 
-/// Whether everything on a device passes an encrypting one; `None` where that does not show.
+/// Whether all data on a device passes through an encrypting device. Returns `None` if that cannot be determined.
 fn is_encrypted(device: &Path, depth: usize) -> Option<bool> {
     let name = device.file_name()?.to_string_lossy();
     // A file of another file system, or another computer's disk.

@@ -33,10 +33,10 @@ pub(super) struct Node {
     pub(super) is_unit: bool,
     pub(super) is_sealed: bool,
     pub(super) has_missed_rotation: bool,
-    /// Its data has a format level that it does not serve.
+    /// Set if the node's data has a format level that the node does not serve.
     pub(super) unserved: Option<Finding>,
     pub(super) certificate: ReloadStatus,
-    /// How far its clock is behind the last time that a majority agreed on.
+    /// How far the node's clock is behind the last time that a majority agreed on.
     pub(super) clock_behind: Option<Duration>,
     pub(super) images: Images,
     pub(super) outbox: Outbox,
@@ -180,7 +180,7 @@ pub(super) struct Cluster {
     /// How many more nodes may fail. `None` without a majority.
     pub(super) spare: Option<usize>,
     pub(super) crowded_site: Option<String>,
-    /// For how long a majority has confirmed this node's reads, or for how long it has not.
+    /// Whether a majority confirms this node's reads. `lasting` is how long that answer has been the same.
     pub(super) is_confirmed: bool,
     pub(super) lasting: Duration,
     /// This node is a unit whose staff can save nothing without a majority.
@@ -193,7 +193,7 @@ pub(super) struct Cluster {
     pub(super) lost_relay: Option<u64>,
     pub(super) time_ahead: Option<TimeAhead>,
     pub(super) clock_skew_max: Duration,
-    /// Why this node takes no part.
+    /// Why this node takes no part in Raft.
     pub(super) suspension: Option<Suspension>,
     /// Another node says that it hears a leader.
     pub(super) is_led_elsewhere: bool,
@@ -208,15 +208,15 @@ pub(super) struct Member {
     pub(super) site: String,
     pub(super) medium: String,
     pub(super) is_voter: bool,
-    /// It has sent signs within the last seconds, over any route.
+    /// The member has sent signs within the last seconds, over any route.
     pub(super) is_heard: bool,
-    /// It answers this node, and its disk takes writes.
+    /// The member answers this node, and its disk takes writes.
     pub(super) is_sound: bool,
-    /// The entries that it lacks, while it does not keep up. Only the leader knows.
+    /// The number of entries that a lagging member lacks. Only the leader knows it.
     pub(super) lag: Option<u64>,
     pub(super) disk: Option<DiskFault>,
     pub(super) is_disk_low: bool,
-    /// Its clock less that of this node, and by how much that may be wrong.
+    /// The offset of the member's clock from this node's, and the uncertainty of that offset.
     pub(super) clock: Option<(i64, Duration)>,
     pub(super) has_failed_lookup: bool,
     pub(super) has_lapsed_lease: bool,

@@ -1,4 +1,4 @@
-//! Collects facts about the computer for the checks: file systems, sync latency, key files, memory and limits. The
+//! Collects facts about the server for the checks: file systems, sync latency, key files, memory and limits. The
 //! functions block. They judge nothing and read no key.
 
 use plantao_client_core::lock::KeyFolder;
@@ -24,14 +24,14 @@ const NETWORK: &[(u64, &str)] = &[
     (0x00c3_6400, "ceph"),
     (0x0bd0_0bd0, "lustre"),
 ];
-/// Synced writes that are timed; the median counts.
+/// The number of synced writes that are timed. The median counts.
 const SYNCS: usize = 5;
-/// A page, as the log writes for a small entry.
+/// One disk page, which is what the log writes for a small entry.
 const SYNC_BYTES: usize = 4_096;
-/// More roots than any network has.
+/// The size limit of the file of root certificates, far above any cluster's needs.
 const ROOTS_BYTES_MAX: u64 = 1 << 20;
 
-/// A file system below a directory.
+/// The file system that holds a directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Volume {
     pub(super) available_bytes: u64,
@@ -43,11 +43,11 @@ pub(super) struct Volume {
 /// The kind of a file system, which decides how durable its data is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum VolumeKind {
-    /// Lost with the power.
+    /// A file system in RAM, which a power cut empties.
     Memory(&'static str),
-    /// On another computer.
+    /// A network file system.
     Network(&'static str),
-    /// Anything else: taken for a disk.
+    /// Any other file system is assumed to be on a disk.
     Disk,
 }
 
@@ -56,26 +56,26 @@ pub(super) enum VolumeKind {
 pub(super) struct KeySource {
     /// `storage` or `root`.
     pub(super) slot: &'static str,
-    /// `None`: it is not there.
+    /// `None` if the file does not exist.
     pub(super) file: Option<KeyFile>,
-    /// The file is a link into the memory of a locked computer.
+    /// The file is a symlink into the unlocked key store, which is in memory.
     pub(super) is_boxed: bool,
 }
 
-/// A key's file; never what it holds.
+/// The metadata of a key file. The key itself is never read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct KeyFile {
     /// Permission bits.
     pub(super) mode: u32,
-    /// Whether it is on the file system of the data.
+    /// Whether the file is on the file system of the data.
     pub(super) with_data: bool,
 }
 
-/// Roots of trust.
+/// A summary of the trusted root certificates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Roots {
     pub(super) count: usize,
-    /// Last second of the one that lives longest, Unix time.
+    /// The latest expiry among the roots, in Unix seconds.
     pub(super) last_not_after: i64,
 }
 
@@ -83,7 +83,7 @@ pub(super) struct Roots {
 pub(super) fn volume(path: &Path) -> Result<Volume, String> {
     let told = |error: rustix::io::Errno| io::Error::from(error).to_string();
     let figures = rustix::fs::statvfs(path).map_err(told)?;
-    // The number is signed on some machines and not on others; its lower half is what the tables have.
+    // The number is signed on some architectures and not on others; its lower half is what the tables have.
     let kind = rustix::fs::statfs(path).map_err(told)?.f_type as u64 & 0xffff_ffff;
     Ok(Volume {
         available_bytes: plantao_node_raft::disk_space::usable_bytes(&figures),
@@ -93,16 +93,16 @@ pub(super) fn volume(path: &Path) -> Result<Volume, String> {
     })
 }
 
-/// Less than a node needs to write anything: its log alone grows in steps of more.
+/// A disk with less free space counts as full, because the Raft log alone grows in larger steps.
 const FULL_BYTES_MAX: u64 = 4 << 20;
 
 /// Why a node cannot write to a disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DiskFault {
-    /// No room.
+    /// The disk has no free space.
     #[error("{}", Phrase("server-disk-full"))]
     Full,
-    /// Mounted so, or made so by the system after errors.
+    /// The disk was mounted read-only, or the system remounted it so after errors.
     #[error("{}", Phrase("server-disk-read-only"))]
     ReadOnly,
 }
@@ -123,7 +123,7 @@ impl DiskFault {
     }
 }
 
-/// What keeps a node from writing to `directory`, if anything that the system tells of.
+/// Returns the fault that keeps a node from writing to `directory`, if the system reports one.
 pub fn disk_fault(directory: &Path) -> Option<DiskFault> {
     let volume = volume(directory).ok()?;
     if volume.read_only {
@@ -164,12 +164,12 @@ fn timed_syncs(path: &Path) -> io::Result<Vec<Duration>> {
     Ok(times)
 }
 
-/// Where the keys of slots come from.
+/// Inspects the key source of each slot.
 pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path) -> Vec<KeySource> {
     let device = fs::metadata(data_dir).map(|found| found.dev()).ok();
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
     let look = |source: &SlotSource| {
-        // systemd hands credentials over in memory of its own, and sees to their rights.
+        // systemd hands credentials over in its own memory, and sets their permissions.
         let path = match source {
             SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => path.clone(),
             SlotSource::Process => return None,
@@ -205,7 +205,7 @@ pub(super) fn roots(path: &Path) -> Result<Roots, String> {
     if roots.count == 0 { Err("no certificate".to_owned()) } else { Ok(roots) }
 }
 
-/// Swap that outlives the power: compressed memory does not. `None`: the system does not say, as where systemd hides `/proc`.
+/// Lists the swap that survives a power cut, which excludes zram. Returns `None` if unknown, as when systemd hides `/proc`.
 pub(super) fn swap() -> Option<Vec<String>> {
     read_proc("/proc/swaps").map(|text| swap_in(&text))
 }
@@ -215,14 +215,14 @@ fn swap_in(text: &str) -> Vec<String> {
     names.filter(|name| !name.starts_with("/dev/zram")).map(str::to_owned).collect()
 }
 
-/// Most files that this process may have open; `None`: no limit.
+/// Returns this process's limit on open files, or `None` if there is no limit.
 pub(super) fn files_max() -> Option<u64> {
     getrlimit(Resource::Nofile).current
 }
 
 /// Whether a crash could leave keys in a file.
 pub(super) fn dumps_possible() -> bool {
-    // A crash handler behind a pipe ignores the size, and honours the mark.
+    // A crash handler behind a pipe ignores the size limit, but honours the dumpable flag.
     !matches!(dumpable_behavior(), Ok(DumpableBehavior::NotDumpable))
 }
 

@@ -36,10 +36,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The events and the e-mails each look once a second, and share a report this young.
+/// The event and e-mail tasks each poll once a second, and share a report up to this age.
 const RECENT: Duration = Duration::from_millis(900);
 
-/// Where the facts come from.
+/// The components that supply the facts.
 pub struct Parts {
     pub requests: Requests,
     pub about: About,
@@ -50,7 +50,7 @@ pub struct Parts {
     pub has_explanations: bool,
 }
 
-/// Cheap to clone.
+/// Computes this node's findings. Cheap to clone.
 #[derive(Clone)]
 pub struct Findings {
     pub(crate) parts: Arc<Parts>,
@@ -59,10 +59,10 @@ pub struct Findings {
 
 type DatedReport = (Instant, Arc<Report>);
 
-/// What this node finds at one moment.
+/// This node's claims and findings at one moment.
 pub(crate) struct Report {
     pub(crate) claims: Vec<Judged>,
-    /// The passed checks, the hidden findings and the accepted risks too.
+    /// All findings, including passed checks, hidden findings and accepted risks.
     pub(crate) all: Vec<Finding>,
 }
 
@@ -138,7 +138,7 @@ impl Report {
     }
 }
 
-/// A check says first that it has passed. That stands only if it has no other result about the same subject.
+/// Each check first reports a pass. This drops the pass if the check has another result about the same subject.
 fn results<'a>(all: impl Iterator<Item = &'a Finding> + Clone) -> impl Iterator<Item = &'a Finding> {
     let check = |one: &'a Finding| one.kind.check.split(' ').next();
     let others = Vec::from_iter(all.clone().filter(|one| one.severity != Severity::Fine));

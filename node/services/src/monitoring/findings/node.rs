@@ -1,4 +1,4 @@
-//! Checks the node itself: its certificate, keys, address, images, outbox, log, archive and web apps. Pure.
+//! Checks the node itself: its certificate, keys, address, images, outbox, log, archive and web apps. The functions are pure.
 
 use super::facts::Node;
 use super::server::DAY_SECONDS;
@@ -11,7 +11,7 @@ use plantao_node_data::requests::outbox::{Mirror, State};
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// So many notes of reads may wait for a moment.
+/// This number of read notes may wait in the journal without a finding.
 const JOURNAL_WAITING_MAX: u64 = 1_000;
 
 kinds! {

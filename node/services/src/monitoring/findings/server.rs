@@ -1,4 +1,4 @@
-//! Checks the server around the node: its disks, key files, root certificates, memory and name servers. Pure.
+//! Checks the server around the node: its disks, key files, root certificates, memory and name servers. The functions are pure.
 
 use super::encryption::Encryption;
 use super::machine::{Volume, VolumeKind};
@@ -7,18 +7,18 @@ use crate::monitoring::finding::{Finding, kinds};
 use plantao_client_core::transport::names::Lookup;
 use std::time::Duration;
 
-/// Below the first share of a disk somebody should look, and below the second act.
+/// Free disk space below the first percentage needs attention, and below the second needs action.
 const SPACE_LOW_PERCENT: u64 = 15;
 const SPACE_OUT_PERCENT: u64 = 5;
-/// A disk with so much left is not nearly full, whatever its share.
+/// A disk with this much free space is never reported, whatever the percentage.
 const SPACE_ENOUGH_BYTES: u64 = 50 << 30;
 /// A synced write that takes longer makes every booking slow. A hard disk takes 10 ms, and an SSD 1 ms.
 const SYNC_TIME_MAX: Duration = Duration::from_millis(50);
-/// Longer than a lookup over a satellite link.
+/// A slower DNS lookup is reported. Even a satellite link stays below this time.
 const LOOKUP_TIME_MAX: Duration = Duration::from_secs(1);
 const ROOT_DAYS_MIN: i64 = 90;
 const MEMORY_PERCENT_MIN: u64 = 5;
-/// Enough for a log, the rows and some thousand connections.
+/// This limit on open files suffices for the log, the rows and a few thousand connections.
 const FILES_MIN: u64 = 4_096;
 pub(super) const DAY_SECONDS: i64 = 86_400;
 
@@ -50,7 +50,7 @@ kinds! {
     ROOTS_END(days): Task(Soon) => { check: "D08 end", task: tasks::CERTIFICATES };
     ROOTS_OVER(): Fault(Today) => { check: "D08 over", claim: Some(Saves), mail: Sent, task: tasks::CERTIFICATES };
     ROOTS_UNKNOWN(why): Unknown => { check: "D08 unknown" };
-    // A clinic with an authority of its own may trust two roots for good.
+    // A clinic with its own CA may trust two roots permanently.
     SEVERAL_ROOTS(): Task(Soon) => { scope: Anyone, id: "roots", settle: Accept, task: tasks::CERTIFICATES };
     KEYS_OK(count): Fine => { check: "D15 ok" };
     KEYS_LOCKED(): Fine => { check: "D15 locked" };

@@ -16,9 +16,9 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// Two operators at once load no disk twice.
+/// Operators who ask at the same time share one survey, so the disk is loaded only once.
 const ASKED_AGE_MAX: Duration = Duration::from_secs(2);
-/// The trials write to a disk that may hang.
+/// The timeout of a requested survey, whose trials write to a disk that may hang.
 const ASKED_TIME_MAX: Duration = Duration::from_secs(5);
 /// An operator or the daily reminder repeats the trials. Without those, a slow disk that has recovered is forgotten after this time.
 const TRIALS_AGE_MAX: Duration = Duration::from_secs(3_600);
@@ -60,7 +60,7 @@ impl Setup {
     }
 }
 
-/// The results of one look at the server.
+/// The facts that one survey of the server collects.
 #[derive(Clone, Debug)]
 pub(super) struct Machine {
     pub(super) data: Result<Volume, String>,
@@ -86,7 +86,7 @@ impl Machine {
     }
 }
 
-/// The facts that the node finds only by trying.
+/// The latencies that the node must measure.
 #[derive(Clone, Debug)]
 pub(super) struct Trials {
     /// The time of a synced write. `None` if the disk is known to be faulty, so that a trial could hang.
@@ -105,7 +105,7 @@ pub(super) struct Facts {
     pub(super) now_seconds: i64,
 }
 
-/// Cheap to clone.
+/// Collects and caches the facts about this server. Cheap to clone.
 #[derive(Clone)]
 pub struct Survey {
     pub(super) setup: Arc<Setup>,
@@ -119,7 +119,7 @@ impl Survey {
         Self { setup: Arc::new(setup), consensus, machine: Cached::default(), trials: Cached::default() }
     }
 
-    /// Never returns.
+    /// Refreshes the facts periodically. Never returns.
     pub async fn run(self) {
         loop {
             self.look(LOOK_EVERY / 2).await;
@@ -131,14 +131,14 @@ impl Survey {
         }
     }
 
-    /// Whether all of this node's key files are in the memory of a locked server. `None` before the first look.
+    /// Whether all of this node's key files are in the memory of a locked server. `None` before the first survey.
     pub fn has_keys_in_memory(&self) -> Option<bool> {
         self.machine.last().map(|(_, machine)| machine.is_locked())
     }
 
-    /// Looks again for somebody who has asked, and returns whether that ended in time.
+    /// Refreshes the facts on request, and returns whether the refresh finished in time.
     pub(crate) async fn refresh(&self, accepts_old_trials: bool) -> bool {
-        // A look would hang too, and the disk has a finding of its own.
+        // A survey would hang too, and the disk has a finding of its own.
         if self.consensus.disk_fault(self.consensus.node()) == Some(DiskFault::Hangs) {
             return true;
         }

@@ -49,7 +49,7 @@ fn kind(kind: Kind) -> v1::EventKind {
     }
 }
 
-/// The role of a member, as the wire has it.
+/// Converts a member's role to its protobuf value.
 pub(crate) fn node_role(leads: bool, voter: bool, knows_leader: bool) -> v1::NodeRole {
     match (leads, voter, knows_leader) {
         (true, ..) => v1::NodeRole::Leader,

@@ -15,19 +15,19 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-/// Events that are kept.
+/// The number of events that the ring keeps.
 pub(crate) const EVENTS_MAX: usize = 1_000;
 /// The interval between two observations.
 const PAUSE: Duration = Duration::from_secs(1);
-/// A node that has not answered for so long is silent; one lost answer is nothing to tell.
+/// A node counts as silent after this long without an answer, so one lost answer raises no event.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
 /// An event with its sequence number and time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Stored {
-    /// From 1 on, without gap.
+    /// Sequence numbers start at 1 and have no gaps.
     pub(super) sequence: u64,
-    /// On this node's clock.
+    /// The time of the event on this node's clock.
     pub(super) at_ms: i64,
     pub(super) event: Event,
 }
@@ -36,7 +36,7 @@ struct Ring {
     kept: Mutex<VecDeque<Stored>>,
     last: watch::Sender<u64>,
     started_ms: i64,
-    /// What was seen last: a watch that starts again misses nothing.
+    /// The last observation. It is kept here, so that a restarted task misses no change.
     seen: Mutex<Option<Observation>>,
 }
 
@@ -45,7 +45,7 @@ struct Ring {
 pub struct EventRing(Arc<Ring>);
 
 impl EventRing {
-    /// Empty, of a node that started at `started_ms` on its clock.
+    /// Creates an empty ring for a node that started at `started_ms` on its clock.
     pub fn new(started_ms: i64) -> Self {
         Self(Arc::new(Ring { kept: Mutex::default(), last: watch::Sender::new(0), started_ms, seen: Mutex::default() }))
     }
@@ -54,12 +54,12 @@ impl EventRing {
         self.0.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// When the node started: its numbers count from there.
+    /// Returns the node's start time. Sequence numbers restart with the node.
     pub(super) fn started_ms(&self) -> i64 {
         self.0.started_ms
     }
 
-    /// Adds one, and forgets the oldest when there are too many.
+    /// Adds an event, and drops the oldest if the ring is full.
     pub(super) fn push(&self, at_ms: i64, event: Event) {
         let mut kept = self.0.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let sequence = kept.back().map_or(0, |last| last.sequence) + 1;
@@ -71,26 +71,26 @@ impl EventRing {
         self.0.last.send_replace(sequence);
     }
 
-    /// Up to `limit` of those with a number above `after`, oldest first.
+    /// Returns up to `limit` events with a sequence number above `after`, oldest first.
     pub(super) fn after(&self, after: u64, limit: usize) -> Vec<Stored> {
         let kept = self.0.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let from = kept.partition_point(|stored| stored.sequence <= after);
         kept.range(from..).take(limit).cloned().collect()
     }
 
-    /// Number of the oldest that is kept; 0: none yet.
+    /// Returns the sequence number of the oldest event in the ring, or 0 if the ring is empty.
     pub(super) fn first(&self) -> u64 {
         let kept = self.0.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.front().map_or(0, |stored| stored.sequence)
     }
 
-    /// The number of the newest, and each change of it.
+    /// Subscribes to the sequence number of the newest event.
     pub(super) fn last(&self) -> watch::Receiver<u64> {
         self.0.last.subscribe()
     }
 }
 
-/// Looks every second what changed, for as long as the node runs.
+/// Turns changes into events once a second, for as long as the node runs.
 pub async fn watch_events(findings: Findings, timeline: Timeline, ring: EventRing) {
     let Parts { requests, about, .. } = &*findings.parts;
     let mut tick = tokio::time::interval(PAUSE);
@@ -139,7 +139,7 @@ fn picture(findings: &Findings, timeline: &Timeline, leader_last: Option<u64>) -
     let emergencies = requests.unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
         ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
     });
-    // Rows that cannot be read stop the node.
+    // A read error can be ignored here, because unreadable rows stop the node.
     let report = findings.recent().ok();
     let faults = report.iter().flat_map(|report| findings.open_faults(report));
     // A silent node has an event of its own, and each node reports itself.

@@ -1,4 +1,4 @@
-//! Derives events from the difference between two observations of the network. The functions are pure; `events` makes
+//! Derives events from the difference between two observations of the cluster. The functions are pure; `events` makes
 //! the observations.
 
 use plantao_message::{Phrase, Text};
@@ -31,50 +31,49 @@ pub(super) enum Kind {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Event {
     pub(super) kind: Kind,
-    /// Whom it is about: number and name.
+    /// The id and name of the node that the event is about.
     pub(super) node: (u64, String),
-    /// The other end of a link, the leader before.
+    /// The other end of a link, or the previous leader.
     pub(super) other: (u64, String),
-    /// Of the leader.
+    /// The leader's term.
     pub(super) term: u64,
-    /// What a member is now.
+    /// Whether the member is a voter after the event.
     pub(super) voter: bool,
-    /// Of a warning.
+    /// A warning's error code.
     pub(super) code: u32,
-    /// Of a warning.
+    /// A warning's text.
     pub(super) message: Text,
-    /// Copies that were found bad.
+    /// The number of copies that were found damaged.
     pub(super) count: u64,
 }
 
-/// A member.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ObservedMember {
     pub(super) name: String,
     pub(super) voter: bool,
 }
 
-/// What this node sees of the network at one moment.
+/// This node's view of the cluster at one moment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Observation {
-    /// This node.
+    /// This node's id.
     pub(super) us: u64,
     pub(super) term: u64,
     pub(super) leader: Option<u64>,
-    /// The leader known last, this one included.
+    /// The current leader, or else the last known one.
     pub(super) leader_last: Option<u64>,
     pub(super) members: BTreeMap<u64, ObservedMember>,
     /// Nodes that have not answered this one for some seconds.
     pub(super) silent: BTreeSet<u64>,
-    /// From, to.
+    /// The cut links, each as the ids of its source and destination.
     pub(super) cut: BTreeSet<(u64, u64)>,
-    /// `None`: a node that is to have no root key.
+    /// Whether this node lacks the root key. `None` on a node that never holds it.
     pub(super) sealed: Option<bool>,
-    /// Times that new certificates were taken.
+    /// The number of certificate reloads.
     pub(super) certificates: u64,
-    /// Bad copies found since the start.
+    /// The number of damaged copies found since the node started.
     pub(super) bad: u64,
-    /// By number and sentence without its figures, which move from second to second.
+    /// The warnings, keyed by code and by sentence without figures, because figures change every second.
     pub(super) warnings: BTreeMap<(u32, String), Text>,
     /// Code and sentence of the recent sensitive changes, by their number. Each is one event, and none has an end.
     pub(super) sensitive: BTreeMap<u64, (u32, Phrase)>,
@@ -85,13 +84,13 @@ impl Observation {
         (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
     }
 
-    /// The key under which a warning is the same one as a second ago.
+    /// Returns the key that identifies a warning across observations.
     pub(super) fn warning_key(code: u32, message: &str) -> (u32, String) {
         (code, message.chars().filter(|c| !c.is_ascii_digit()).collect())
     }
 }
 
-/// Everything that happened from one picture to the next, in a fixed order.
+/// Returns the events between two observations, in a fixed order.
 pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };

@@ -1,4 +1,5 @@
-//! The events about managers, mail settings, key rotations, erasures, computers and the door. They are no warnings of `status`, because the network is in order.
+//! The events about managers, mail settings, key rotations, erasures, computers and the gateway. They are not warnings in
+//! `status`, because the cluster is healthy.
 
 use crate::monitoring::outages::earlier;
 use plantao_domain::notices::Sensitive;

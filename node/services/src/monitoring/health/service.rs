@@ -20,9 +20,9 @@ use tonic::{Request, Response, Status};
 
 /// The number of clients that may watch events at once.
 const FOLLOWERS_MAX: usize = 16;
-/// Events that wait for a slow follower.
+/// The number of events queued for a slow client.
 const PAGE: usize = 64;
-/// When nothing happens, a follower hears that after this time.
+/// An idle stream sends its client a message at this interval.
 const QUIET: Duration = Duration::from_secs(10);
 
 /// The components that the health services use.
@@ -30,7 +30,7 @@ pub struct Parts {
     pub findings: Findings,
     /// This node's events.
     pub ring: EventRing,
-    /// Requests of programs, and of operators.
+    /// The request counts of the public plane and of the admin plane.
     pub request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
     /// Ends the open event streams.
     pub stopping: CancellationToken,

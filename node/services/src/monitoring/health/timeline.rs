@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Moments that are remembered, one a second: what is older is told as at least that.
+/// The number of samples kept, one a second. An older entry gets the age of the oldest sample.
 const MOMENTS_MAX: usize = 3_600;
 
 /// When this node's log had reached which index. Cheap to clone.
@@ -13,7 +13,7 @@ const MOMENTS_MAX: usize = 3_600;
 pub struct Timeline(Arc<Mutex<VecDeque<(Instant, u64)>>>);
 
 impl Timeline {
-    /// At `now` the log ends at `last_index`.
+    /// Records that the log ends at `last_index` at the time `now`.
     pub fn note(&self, now: Instant, last_index: u64) {
         let mut moments = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // An index that stays the same says nothing new, and an uncommitted tail may be taken back.

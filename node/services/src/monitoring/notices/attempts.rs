@@ -17,11 +17,11 @@ use tokio::time::Instant;
 const SLOW_AFTER: Duration = Duration::from_secs(10);
 /// Providers limit the connections of one account; Microsoft 365 allows three.
 const FRESH_MAX: usize = 3;
-/// With the slow ones.
+/// The limit on concurrent attempts, including slow ones.
 const RUNNING_MAX: usize = 32;
 /// A notice that keeps failing is retried ten times less often after this many attempts.
 const QUICK_TRIES: u32 = 20;
-/// As long as a mail server keeps trying (RFC 5321, 4.5.4.1).
+/// A notice is given up after as long as a mail server would keep trying (RFC 5321, 4.5.4.1).
 const GIVE_UP_AFTER_MS: i64 = 5 * 86_400_000;
 
 /// One notice for one recipient.
@@ -47,7 +47,7 @@ enum Attempt {
     Failed { refusal: Refusal, tries: u32, retry_at: Instant },
 }
 
-/// How far a notice has come.
+/// The delivery progress of one notice.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct Progress {
     /// The recipients who need no further attempt.
@@ -56,7 +56,7 @@ pub(super) struct Progress {
     pub(super) is_done: bool,
 }
 
-/// What this node has tried.
+/// This node's delivery attempts.
 #[derive(Default)]
 pub(super) struct Attempts {
     attempts: BTreeMap<Delivery, Attempt>,

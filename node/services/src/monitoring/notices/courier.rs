@@ -20,7 +20,7 @@ pub(super) struct Courier {
 }
 
 impl Courier {
-    /// Starts what is due for these notices.
+    /// Starts the attempts that are due for these notices.
     pub(super) fn start(&mut self, notices: &Notices, waiting: &[&Notice], current: &Mail) {
         // Some notices carry mail settings of their own.
         if is_mail_held(notices.requests.view()).unwrap_or(true) {
@@ -34,7 +34,7 @@ impl Courier {
             let (mail, network) = (notice.mail(current).clone(), notices.identity.cluster().as_str().to_owned());
             let notice = wording::written(notice.clone(), &notices.zone);
             let list = wording::attachment(&notice, &notices.requests);
-            // One full mailbox, or a former server, says nothing of the path.
+            // One full mailbox, or a former server, says nothing about this node's access to the mail server.
             let check = notice.former_mail.is_none().then(|| notices.claims.mail().clone());
             let began_ms = notices.now().millis();
             self.running.spawn(async move {
@@ -62,7 +62,7 @@ impl Courier {
         }
     }
 
-    /// Waits until an attempt ends, or for `time_max`, and takes in all that have ended.
+    /// Waits until an attempt ends, or for `time_max`, and records the results of all finished attempts.
     pub(super) async fn collect(&mut self, time_max: Duration, retry_pause: Duration) {
         let mut ended = tokio::select! {
             biased;

@@ -1,6 +1,6 @@
 //! An e-mail a day before each deadline, and one at its end. They matter most without a majority, so no row records them.
 //!
-//! A node sends only what is true now. So a unit that gets its line back sends no warning about a deadline that never came.
+//! A node sends only what is true now, so a unit whose link returns sends no warning about a deadline that no longer applies.
 
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
@@ -16,7 +16,7 @@ use plantao_text::deadlines as say;
 use std::ops::Range;
 use tokio::time::Instant;
 
-/// An older end is no news.
+/// A deadline that passed longer ago than this is not announced.
 const ENDED_MS_MAX: i64 = 7 * DAY_MS;
 const SENT_MAX: usize = 1_000;
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -30,13 +30,13 @@ impl Notices {
         let off_ms = self.outages.off_since.map_or(0..0, |since| since.millis()..self.now().millis());
         loop {
             courier.collect(LOOK_EVERY * 3, self.retry_pause()).await;
-            // Rows that cannot be read stop the node.
+            // A read error can be ignored here, because unreadable rows stop the node.
             let Some(mail) = active_mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
                 continue;
             };
             let unsent =
                 self.due_notices(&off_ms).unwrap_or_default().into_iter().filter(|notice| !sent.contains(&notice.id));
-            // The courier knows a notice by its id and its time.
+            // The sender identifies a notice by its id and its time.
             let first_time =
                 |new: &Notice| due.iter().find(|known| known.id == new.id).map_or(new.at, |known| known.at);
             due = unsent.map(|new| Notice { at: first_time(&new), ..new }).collect();
@@ -56,7 +56,7 @@ impl Notices {
 
     fn due_notices(&self, off_ms: &Range<i64>) -> Result<Vec<Notice>, Error> {
         let (deadlines, condition) = (&self.todo.deadlines, self.outages.condition());
-        // A node that has just started, or has just got its line back, does not know yet who is silent.
+        // A node that has just started, or has just got its link back, does not know yet who is silent.
         if condition.lasting < self.retry_pause() {
             return Ok(Vec::new());
         }
@@ -83,7 +83,7 @@ impl Notices {
         Ok(due)
     }
 
-    /// What the first e-mail of an incident says about the deadlines that begin with it.
+    /// Returns the text about an incident's deadlines for its first e-mail.
     pub(super) fn deadlines_of(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
         let (deadlines, is_unit) = (&self.todo.deadlines, |node| rows::home_unit(self.requests.view(), node));
         let all = match (topic.split('-').next(), super::nodes_of(topic).next().map(NodeId)) {
@@ -109,7 +109,7 @@ impl Notices {
     }
 }
 
-/// An end that came while this node was off counts from the node's start.
+/// Whether a deadline is recent enough to announce. One that passed while this node was off counts from the node's start.
 fn is_news(deadline: &Deadline, now_ms: i64, off_ms: Option<&Range<i64>>) -> bool {
     let at_ms = off_ms.filter(|off| off.contains(&deadline.at_ms)).map_or(deadline.at_ms, |off| off.end);
     (-ENDED_MS_MAX..=deadline.notice_ms).contains(&(at_ms - now_ms))

@@ -1,23 +1,23 @@
-//! The time in trouble of one topic in the last ten minutes, which decides when an e-mail is due. Pure.
+//! The time in trouble of one topic in the last ten minutes, which decides when an e-mail is due. The functions are pure.
 
 use crate::monitoring::claims::steadiness::{WINDOW, repeated};
 use std::ops::Range;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What one look found.
+/// The result of one check of a topic.
 #[derive(Clone, Copy)]
 pub(super) enum Seen {
-    /// It is known to have lasted this long.
+    /// The trouble is known to have lasted this long.
     Trouble(Duration),
     Calm,
-    /// Neither: it is unknown, accepted, or explained by another trouble.
+    /// The topic is unknown, accepted, or explained by another trouble.
     Muted,
 }
 
 #[derive(Default)]
 pub(super) struct Downtime {
-    /// The oldest first.
+    /// The periods of trouble, oldest first.
     spans: Vec<Range<Instant>>,
     is_down: bool,
     calm_since: Option<Instant>,
@@ -36,7 +36,7 @@ impl Downtime {
         self.spans.retain(|span| now - span.end < WINDOW);
     }
 
-    /// Forgets the trouble that an e-mail has called ended this long ago.
+    /// Forgets the trouble that an e-mail has reported as resolved `ago`.
     pub(super) fn close(&mut self, ago: Duration, now: Instant) {
         self.spans.retain(|span| now - span.start < ago || (self.is_down && span.end == now));
     }
@@ -45,7 +45,7 @@ impl Downtime {
         self.spans.is_empty()
     }
 
-    /// How long ago the trouble began, once it has added up to `patience`.
+    /// How long ago the trouble began, once its total time reaches `patience`.
     pub(super) fn alarm(&self, patience: Duration, now: Instant) -> Option<Duration> {
         let first = self.spans.first().filter(|_| self.is_down && self.lengths().sum::<Duration>() >= patience)?;
         Some(now - first.start)
@@ -56,7 +56,8 @@ impl Downtime {
             || repeated(self.lengths(), patience) > patience
     }
 
-    /// How long ago the trouble ended, once that is believable. Trouble that comes and goes must miss two of its turns.
+    /// How long ago the trouble ended, once the end is credible. Intermittent trouble must first stay away for two of its usual
+    /// intervals.
     pub(super) fn all_clear(&self, patience: Duration, now: Instant) -> Option<Duration> {
         let longest_pause = self.spans.windows(2).map(|pair| pair[1].start - pair[0].end).max();
         let turns = longest_pause.filter(|_| self.is_intermittent(patience)).unwrap_or_default() * 2;

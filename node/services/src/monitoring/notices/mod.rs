@@ -49,7 +49,7 @@ use troubles::TroubleScan;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
-/// Its row holds the start of the month that the next report covers.
+/// The row of this topic holds the start of the month that the next report covers.
 const REPORT: &str = "report";
 
 #[derive(Clone)]
@@ -147,7 +147,7 @@ impl Notices {
         if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
     }
 
-    /// What the others must know to announce this unit's deadline, and to list what is left after its move.
+    /// Posts the facts that other nodes need to announce this unit's deadline, and to list the tasks after its move.
     async fn post_facts(&self) -> Result<(), Error> {
         let (requests, node) = (&self.requests, self.requests.node());
         if !self.outages.condition().is_confirmed {
@@ -200,7 +200,7 @@ impl Notices {
         nodes_of(topic).any(|node| self.requests.consensus().member(node).is_none())
     }
 
-    /// Of the nodes whose loss cost this one its majority, those that have not come back.
+    /// Lists the nodes whose loss cost this node its majority, and that have not come back.
     fn still_silent(&self, incident: &Incident) -> Vec<String> {
         let (consensus, status) = (self.requests.consensus(), self.requests.consensus().status());
         let silent = links::known(consensus, &status).into_iter().filter(|link| links::is_silence(consensus, link));

@@ -1,4 +1,4 @@
-//! A keeper sends its own e-mails about locked computers, because a thief may call while there is no majority.
+//! An unlock server sends its own e-mails about locked servers, because a thief may call while there is no majority.
 
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};

@@ -78,7 +78,7 @@ impl Notices {
     }
 }
 
-/// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.
+/// The leader's internet provider may block SMTP, so every second minute belongs to another member while notices are overdue.
 fn fallback_sender(members: &[u64], now: ClusterTime) -> Option<u64> {
     let minute = usize::try_from(now.millis() / 60_000).ok().filter(|minute| minute % 2 == 1)?;
     members.get((minute / 2).checked_rem(members.len())?).copied()

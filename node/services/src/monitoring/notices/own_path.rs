@@ -19,7 +19,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
-/// An operator waits for the answer.
+/// The timeout of a test message, for whose result an operator waits.
 const TEST_TIME_MAX: Duration = Duration::from_secs(100);
 const TESTS_AT_ONCE: usize = 3;
 const TURN: Duration = Duration::from_secs(1);
@@ -72,10 +72,10 @@ impl Notices {
         Ok(())
     }
 
-    /// A node that is cut off does not try, because its line says nothing of the mail server.
+    /// A node that is cut off does not try, because a failure of its link says nothing about the mail server.
     pub(super) async fn check_mail_server(&self) {
         let (check, has_line) = (self.claims.mail(), || self.outages.condition().is_confirmed);
-        // Rows that cannot be read stop the node.
+        // A read error can be ignored here, because unreadable rows stop the node.
         let settings = || active_mail(self.requests.view()).unwrap_or_default();
         loop {
             sleep(LOOK_EVERY).await;
@@ -104,7 +104,7 @@ impl Notices {
         }
     }
 
-    /// The mail server is the one host outside the network that a cut-off unit may call to test its line.
+    /// The mail server is the one host outside the cluster that a cut-off unit may call to test its internet link.
     pub(super) async fn check_line(&self) {
         let is_cut_off = || self.requests.outbox_report().is_ok_and(|report| report.cut_off_since.is_some());
         loop {
@@ -159,7 +159,7 @@ impl Notices {
     }
 }
 
-/// The part of a monitor's URL that is no secret. `None` if it is no such URL.
+/// Returns the part of a monitor's URL that is not secret, or `None` if the URL is invalid.
 pub(crate) fn monitor_origin(url: &str) -> Option<String> {
     let url = reqwest::Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()))?;
     Some(url.origin().ascii_serialization())

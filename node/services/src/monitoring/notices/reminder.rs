@@ -10,7 +10,7 @@ use plantao_domain::{ClusterTime, rows};
 use plantao_node_data::requests::Error;
 use plantao_text::{Lang, notices as say};
 
-/// In its row, `since` is the last reading, `title` has the ids of that reading, and `ended` is the last e-mail.
+/// In the row of this topic, `since` is the last reading, `title` has the ids of that reading, and `ended` is the last e-mail.
 const TOPIC: &str = "todo";
 /// The e-mail and the row share 16 KiB.
 const ITEMS_MAX: usize = 15;

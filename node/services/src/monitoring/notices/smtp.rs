@@ -142,7 +142,7 @@ async fn connect(mail: &Mail, greeting: &ClientId) -> anyhow::Result<AsyncSmtpCo
     Ok(connection)
 }
 
-/// Relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, and a clinic's computer seldom has a public name.
+/// Relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, and a clinic's server seldom has a public name.
 fn greeting(sender_domain: &str, network: &str) -> String {
     let is_name = sender_domain.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte));
     let is_public = sender_domain.contains('.') && !sender_domain.starts_with("localhost.");

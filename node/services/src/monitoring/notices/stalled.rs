@@ -3,7 +3,7 @@
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A file counts only once it is whole, so it gets the time that a line of half a megabit needs.
+/// A file counts only once it is whole, so it gets the time that a link of half a megabit needs.
 const FILE_BYTES_PER_SECOND: u64 = 64 << 10;
 
 /// What waits in an outbox.
@@ -12,11 +12,12 @@ pub(super) struct Waiting {
     pub(super) requests: u32,
     pub(super) files: u32,
     pub(super) file_bytes: u64,
-    /// Changes that left it since the link came back. They show progress while new work keeps the outbox as full as it was.
+    /// The changes that have left the outbox since the link came back. They show progress while new work keeps the outbox as full
+    /// as it was.
     pub(super) delivered: u32,
 }
 
-/// The last look at this node's outbox, and when it last made progress.
+/// The last observed backlog of this node's outbox, and when delivery last made progress.
 #[derive(Default)]
 pub(super) struct DeliveryWatch {
     last: Option<(Waiting, Instant)>,

@@ -25,18 +25,18 @@ const FIRST_START_WITHIN: Duration = Duration::from_secs(3_600);
 
 pub(super) struct Found {
     pub(super) trouble: Trouble,
-    /// How long it is known to have lasted.
+    /// How long the trouble is known to have lasted.
     pub(super) lasting: Duration,
-    /// The time in trouble that needs no e-mail.
+    /// Trouble that lasts less than this gets no e-mail.
     pub(super) patience: Duration,
 }
 
 pub(super) struct TroubleScan<'a> {
     notices: &'a Notices,
     status: Status,
-    /// By topic.
+    /// The current troubles, keyed by topic.
     pub(super) troubles: BTreeMap<String, Found>,
-    /// Beginnings of the topics that this node reports now.
+    /// The prefixes of the topics that this node reports now.
     watched: Vec<String>,
     /// Topics that neither begin nor end an incident now.
     pub(super) muted: BTreeSet<String>,

@@ -104,7 +104,7 @@ impl MinorityNotifier {
     }
 }
 
-/// `None` if another node speaks.
+/// Returns the trouble to report, or `None` if another node sends the e-mail.
 fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Error> {
     let (consensus, status) = (notices.requests.consensus(), notices.requests.consensus().status());
     let (silent, reached): (Vec<_>, Vec<_>) =
@@ -114,7 +114,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
     if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
         return Ok(None);
     }
-    // Learners do not greet each other, so a learner of a unit never knows enough.
+    // Learners exchange no Hello, so a learner of a unit never knows enough.
     let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
     let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
     let rank = |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store(one.id), one.member.keyed, one.id);
@@ -138,7 +138,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
             }
         }
     }
-    // A node that has a leader and only catches up is no news.
+    // A node that has a leader and only catches up needs no e-mail.
     let report = notices.todo.collector.findings.recent()?;
     let failures = report.all.iter().filter(|one| one.is(&CANNOT_RUN)).map(|one| one.letter().title);
     Ok(status.leader.is_none().then(|| Trouble::no_majority(&own.member.name, &names, &Vec::from_iter(failures))))

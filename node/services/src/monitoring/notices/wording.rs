@@ -1,4 +1,4 @@
-//! Gives words to the notices that the rules queued.
+//! Writes the subject and body of the notices that the rules queued.
 //!
 //! The state machine has no message texts, so such a notice holds only the kind of change, its time and the actor's role. A
 //! notice of changed mail settings also carries the former settings, with their password, until it leaves the queue.

@@ -1,4 +1,4 @@
-//! The tasks that see to it that only the right people reach the data: logins that wait, and secrets that outlive their holder.
+//! The tasks that ensure that only the right people reach the data: logins that wait, and secrets that outlive their holder.
 
 use super::duties::add_step;
 use crate::monitoring::board::Fact;
@@ -45,8 +45,8 @@ pub(super) fn add(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), E
     Ok(())
 }
 
-/// The keys of programs that an operator has made who has no certificate any more. The operator's certificate on a server leaves with
-/// that server, whose own item covers a theft.
+/// Adds the programs' keys that were made by an operator who no longer has a certificate. The operator's certificate on a server
+/// leaves with that server, whose own item covers a theft.
 fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let (all, clock, staying) = (rows::certificates(view)?, rows::lease_clock(view)?, layout::staying_sites(view)?);
     let (valid, ended): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.validity(&clock) == Validity::Valid);

@@ -64,7 +64,7 @@ pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
     Ok(format!("{:08x}", crc32fast::hash(inventory(requests)?.concat().as_bytes())))
 }
 
-/// Everything that has a holder, in Portuguese and without a secret.
+/// Lists everything that has a holder, for the runbooks. The text is in Portuguese, and has no secret.
 pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
     let (view, now, mut all) = (requests.view(), requests.consensus().time(), BTreeSet::new());
     all.extend(rows::cluster(view)?.map(|row| format!("Objeto: chave de recuperação nº {}", row.epoch)));

@@ -44,7 +44,7 @@ pub struct Collector {
     pub processes: Processes,
 }
 
-/// One member with its answer.
+/// One member, and its answer to the request for its findings.
 pub(crate) struct Heard {
     pub(crate) node: u64,
     pub(crate) name: String,
@@ -56,9 +56,9 @@ pub(crate) struct Heard {
 
 pub(crate) enum Answer {
     Given(GetFindingsResponse),
-    /// It runs, but it is starting or behind a cut link.
+    /// The member runs, but it is starting or behind a cut link.
     Missing,
-    /// It has had no time to find a relay that has just started.
+    /// The member has had no time to find a relay that has just started.
     Awaited,
     Silent,
 }
@@ -72,7 +72,7 @@ impl Heard {
         self.found().is_some()
     }
 
-    /// Returns what its answer, or the lack of one, adds to its findings. Its silence is the cause of a claim already.
+    /// Returns the findings that follow from the member's answer or its absence. Silence is already the cause of a claim.
     fn remarks(&self) -> Vec<Finding> {
         let name = &self.name;
         let remarks = match &self.answer {
@@ -185,7 +185,7 @@ impl Collector {
         })
     }
 
-    /// Tells the voters, one of which leads and sends the e-mail.
+    /// Forwards a failure report to the voters, one of which leads and sends the e-mail.
     async fn pass_on(&self, report: &ReportFailureRequest) {
         let members = self.consensus().status().members.into_iter();
         let voters = members.filter(|one| one.voter && ![self.us.node, report.node_id].contains(&one.id));

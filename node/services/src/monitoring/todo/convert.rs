@@ -16,7 +16,7 @@ pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
 pub(crate) struct Item {
     pub(crate) wire: TodoItem,
     pub(crate) kind: &'static Kind,
-    /// The nodes that it is about, also if its sentence names them.
+    /// The nodes that the item is about, even if its sentence names them.
     pub(super) about: Vec<String>,
 }
 
@@ -69,12 +69,12 @@ impl Item {
         Self { wire, kind, about }
     }
 
-    /// Whether somebody still has to deal with it.
+    /// Whether somebody still has to deal with the item.
     pub(crate) fn is_open(&self) -> bool {
         self.wire.accepted_until_ms == 0 && self.wire.urgency() != Urgency::Limit
     }
 
-    /// Returns its heading, and what is wrong where.
+    /// Returns the item's heading, and what is wrong where.
     pub(crate) fn for_owner(&self) -> (String, String) {
         let heading = match self.wire.urgency() {
             _ if self.wire.accepted_until_ms != 0 => Phrase("todo-accepted"),

@@ -25,7 +25,7 @@ use plantao_text::protection::Facts;
 use plantao_text::todo::STICK;
 use std::collections::BTreeSet;
 
-/// Also the time for which a copy keeps each file, and for which an expired certificate counts as still in use.
+/// A month is also the time for which a copy keeps each file, and for which an expired certificate counts as still in use.
 const MONTH_MS: i64 = 31 * DAY_MS;
 const ERASURES_READ_MAX: usize = 100;
 
@@ -81,7 +81,7 @@ kinds! {
     };
 }
 
-/// For a cluster in which all nodes answer. A proof that one of them missed is from before its return.
+/// Returns the finding about the proof of 3-2-1, given that all nodes answer. A proof that a node missed predates its return.
 pub(super) fn of_proof<'a>(facts: &Facts, mut found_kinds: impl Iterator<Item = &'a str>) -> Option<Finding> {
     let fails =
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
@@ -109,7 +109,7 @@ pub(super) fn add(found: &mut Vec<Finding>, view: &dyn View, now: ClusterTime, f
     Ok(add_erasures(found, view, now, &copies)?)
 }
 
-/// The limits that end within a week. Those of a unit that is silent wait for their last day, because most outages are short.
+/// Adds the deadlines of the next week. A silent unit's deadlines wait for their last day, because most outages are short.
 pub(super) fn add_deadlines(
     found: &mut Vec<Finding>,
     deadlines: &Deadlines,
@@ -132,7 +132,7 @@ pub(super) fn add_deadlines(
     Ok(())
 }
 
-/// Whatever else the gateway lacks is a fault, or ends by itself.
+/// Adds the gateway's setup tasks. Its other problems are faults, or end by themselves.
 pub(super) fn add_door(found: &mut Vec<Finding>, door: &Door, lang: Lang) -> Result<(), Error> {
     for unit in door.readiness()?.iter().filter(|unit| unit.lack != Some(Lack::SecondUnit)) {
         for (device, _) in unit.devices.iter().filter(|(device, is_ready)| !is_ready && !device.is_excused) {
@@ -149,7 +149,7 @@ pub(super) fn add_door(found: &mut Vec<Finding>, door: &Door, lang: Lang) -> Res
     Ok(())
 }
 
-/// What an upgrade must not decide by itself for a program or a source that is in use.
+/// Adds the decisions that an upgrade must leave to a person, about a program or a source that is in use.
 fn add_questions(found: &mut Vec<Finding>, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
     let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
     found.extend((count > 0).then(|| PROGRAM_ALLERGIES.with([&count])));
@@ -205,7 +205,7 @@ fn add_removed_units(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), Vi
             found.push(removed);
         }
     }
-    // A restore gives the number of a node to a new computer, and tracks the former one as a copy.
+    // A restore gives the number of a node to a new server, and tracks the former one as a copy.
     for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.seen_at > since) {
         let holder = KeyHolder::Copy(copy);
         if let Some(name) = row.content.place.strip_suffix(FORMER_COMPUTER)

@@ -12,7 +12,7 @@ use plantao_node_data::requests::Error;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// Several servers that scrape one node share a list this young.
+/// Several servers that scrape one node share a list up to this age.
 const AGE_MAX: Duration = Duration::from_secs(5);
 /// Prometheus's timeout is at most its interval, which may be five seconds. A list takes longer only until a node that has just
 /// failed is noticed, and the scrape then has the last list with its age.

@@ -66,7 +66,7 @@ pub(crate) enum Reader {
     Prometheus,
 }
 
-/// The list, with what it was made from.
+/// The list of findings, with its inputs.
 pub(crate) struct Report {
     pub(crate) facts: Facts,
     pub(crate) heard: Vec<Heard>,
@@ -141,7 +141,7 @@ impl Todo {
         Ok(all)
     }
 
-    /// An ordinary election is no alarm.
+    /// Waits for a running election to end, so that an ordinary election raises no alarm.
     async fn await_election(&self) {
         let is_electing = || {
             let condition = self.outages.condition();
@@ -174,7 +174,7 @@ impl Report {
             .collect()
     }
 
-    /// The subject that is worst off speaks for all.
+    /// Returns the report's line for a claim, which shows the subject in the worst state.
     fn line_of(&self, claim: Claim) -> Option<Line> {
         let rank = |one: &&Wire| {
             (["holds", "limit", "unknown", "fails"].iter().position(|state| *state == one.standing()), one.age_ms)

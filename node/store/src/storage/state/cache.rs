@@ -1,5 +1,5 @@
 //! An in-memory cache of the rows that the rules read. Applies read the same few rows (cluster, unit, patient, head of
-//! the trail) repeatedly, and ask the engine twice for each row that they add. The cache holds only rows that were
+//! the audit trail) repeatedly, and ask the engine twice for each row that they add. The cache holds only rows that were
 //! read. It also remembers absent keys, such as those of an agenda without blocks. It never calls an engine itself.
 //!
 //! The cache always matches the engine. Readers fill it under the shared lock of one index, and writers change it under

@@ -1,4 +1,4 @@
-//! Opens an engine directory, and fills a new one. `rebuild` decides what to do about a bad one.
+//! Opens an engine directory, and fills a new one. `open_state` decides what to do about a bad one.
 //!
 //! A restore or the installation of a snapshot reads, encrypts and stores the rows on three threads. fjall gets finished tables,
 //! which spares its journal and its memtables. A rewrite in the background uses one thread, so that requests keep the others.
@@ -37,7 +37,7 @@ pub fn engines() -> OpenEngine {
     })
 }
 
-/// An open engine and its directory. Once the cell is retired, its last user removes the directory.
+/// An open engine and its directory. Once the instance is retired, its last user removes the directory.
 pub(crate) struct EngineInstance {
     engine: Option<Box<dyn Engine>>,
     dir: PathBuf,
@@ -75,7 +75,7 @@ impl EngineInstance {
         self.checksum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Marks the directory for removal when its last reader drops the cell.
+    /// Marks the directory for removal when its last reader drops the instance.
     pub(crate) fn retire(&self) {
         self.retired.store(true, Ordering::Release);
     }

@@ -2,8 +2,8 @@
 //! are nine tenths of the rows, and a start does not wait for them (docs/decisions/storage.md).
 //!
 //! ```text
-//! a row that is found      its seal vouches for it, because history is never overwritten   ─► answer
-//! the end of the trail     its numbers have no gap                                         ─► answer
+//! a row that is found          it is authenticated, and history is never overwritten   ─► answer
+//! the end of the audit trail   its numbers have no gap                                 ─► answer
 //! a missing row, any other list, a deletion                                                ─► finish the check first
 //! ```
 //! A caller that needs the check runs its steps itself, so it depends on no background task and on no lock outside this module.
@@ -43,7 +43,7 @@ struct Unchecked {
 #[derive(Default)]
 pub(crate) struct HistoryCheck {
     is_pending: AtomicBool,
-    /// The trail is complete from this key on.
+    /// The audit trail is complete from this key on.
     recent_from: OnceLock<Vec<u8>>,
     /// Held while waiting for `unchecked`. A mutex is not fair, so a loop of steps could otherwise starve a write.
     queue: Mutex<()>,

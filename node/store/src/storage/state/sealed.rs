@@ -6,8 +6,9 @@
 //! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
 //!                        ─► live (rows + meta of one index) ─► the check of the history
 //! ```
-//! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
-//! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
+//! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it
+//! buffers its rows or flushes the buffer. So no reader sees half a batch, or the head of a long row with the parts of another
+//! version.
 //!
 //! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader calls the engine, or waits long
 //! for `live`, only inside `may_block`, and `meta` can be read without locking `live`.
@@ -89,7 +90,7 @@ struct LiveState {
     meta: Arc<StateMeta>,
     /// Applied rows that `meta` includes and the engine in `instance` does not have yet.
     write_buffer: WriteBuffer,
-    /// Frozen views of this cell.
+    /// The undo buffers of the frozen views of this engine instance.
     views: Vec<Weak<Mutex<UndoBuffer>>>,
     /// During a rewrite, the changed keys that still have to be copied to the new directory.
     changed: Option<BTreeSet<Vec<u8>>>,
@@ -140,7 +141,7 @@ pub(crate) struct SealedState {
 }
 
 impl SealedState {
-    /// Wraps an engine whose rows must match `meta`. The store is usable once `trust` is given.
+    /// Wraps an engine whose rows must match `meta`. The store is usable once its rows are verified.
     pub(crate) fn new(
         dir: &Path,
         kind: EngineKind,

@@ -3,8 +3,8 @@
 //! must not apply any.
 //!
 //! ```text
-//! opened ─► Pending: the meta is readable, but nobody may read or write any row data ─► all rows read ─┬► Given
-//!                                                                                                      └► Refused: set aside
+//! opened ─► Pending: the meta is readable, but nobody may read or write any row data ─► all rows read ─┬► Verified
+//!                                                                                                      └► Failed: set aside
 //! ```
 
 use std::sync::Arc;

@@ -1,8 +1,8 @@
-//! Reads all rows of an engine directory at a start. `rebuild` judges the result.
+//! Reads all rows of an engine directory at a start. `open_state` judges the result.
 //!
 //! ```text
 //! the stored bytes have the checksum that was written with them? ─┬ yes ─► verified
-//!                                                                 └ no ──► open every row, for count and content digest
+//!                                                                 └ no ──► decrypt every row, for count and content digest
 //! ```
 
 use super::checksum::Checksum;

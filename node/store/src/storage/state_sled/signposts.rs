@@ -1,10 +1,10 @@
 //! Finds the last key below a bound by walking forwards only.
 //!
 //! sled cannot walk backwards over every key: it guesses where the previous page begins, and panics if that page begins
-//! with a run of `0xff` bytes (docs/decisions/storage.md). So a search starts at a *signpost*, a key that an earlier search
+//! with a run of `0xff` bytes (docs/decisions/storage.md). So a search starts at a *hint*, a key that an earlier search
 //! found, and walks up to the bound. If that is far, it halves the distance first.
 //!
-//! Signposts only save time. Any bytes below the bound are a correct starting point.
+//! Hints only save time. Any bytes below the bound are a correct starting point.
 
 use super::super::state::engine::EngineError;
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// About 5 MiB with keys of the usual length.
 const SIGNPOSTS_MAX: usize = 64 * 1024;
-/// A walk of up to this many keys stays within a page or two, and leaves no signpost.
+/// A walk of up to this many keys stays within a page or two, and leaves no hint.
 const STEPS_NEAR: usize = 3;
 /// After this many keys, about two of sled's pages, halving is cheaper than walking on.
 const STEPS_MAX: usize = 24;
@@ -43,7 +43,7 @@ impl SeekHints {
                 if from.is_empty() {
                     return Ok(None);
                 }
-                // The signpost's key was deleted.
+                // The hint's key was deleted.
                 self.keys().remove(from.as_slice());
                 (from, to) = (self.before(&from), from);
                 continue;
@@ -64,7 +64,7 @@ impl SeekHints {
         }
     }
 
-    /// The nearest signpost below `bound`, or the empty key.
+    /// The nearest hint below `bound`, or the empty key.
     fn before(&self, bound: &[u8]) -> Vec<u8> {
         self.keys().range::<[u8], _>((Unbounded, Excluded(bound))).next_back().map_or_else(Vec::new, |key| key.to_vec())
     }

@@ -5,7 +5,7 @@
 //! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record
 //! run     'R' count u32 length u32 check u32 sealed[length]          its entries; a run of none truncates the log at `end`
 //! vote    'V' term u64 node u64 committed u8
-//! sealed, in clear: (length u32 | payload) for each entry
+//! sealed, decrypted: (length u32 | payload) for each entry
 //! ```
 //! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. Damage must
 //! never look like an early end, so every field that determines a record's length has its own check. The count and
@@ -40,7 +40,7 @@ pub(super) struct RecordPosition {
 }
 
 impl RecordPosition {
-    /// Returns the place of a record after which the log ends with `last`. `None` means an empty log.
+    /// Returns the position of a record after which the log ends with `last`. `None` means an empty log.
     pub(super) fn new(record: u64, last: Option<EntryId>) -> Self {
         let EntryId { term, node, index } = last.unwrap_or_default();
         Self { record, term, node, end: last.map_or(0, |_| index.saturating_add(1)) }
@@ -155,7 +155,7 @@ impl Record {
     }
 }
 
-/// For `plantao_node::fuzzing`: decodes a place, a vote and a run from the front of `bytes`, and encodes each again.
+/// For `plantao_node::fuzzing`: decodes a position, a vote and a run from the front of `bytes`, and encodes each again.
 pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
         let mut made = Vec::new();

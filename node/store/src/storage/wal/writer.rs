@@ -1,8 +1,8 @@
 //! The log's writer thread, and the thread that keeps the watermark close behind it.
 //!
 //! ```text
-//! append, vote, truncate, purge ──► queue ──► writer: seal ─► engine: one sync for all that queued up ─► callbacks
-//!   └── a small append that finds nothing under way: seal ─────┘         │
+//! append, vote, truncate, purge ──► queue ──► writer: encrypt ─► engine: one sync for all that queued up ─► callbacks
+//!   └── a small append that finds nothing under way: encrypt ─────┘         │
 //!                                                            watermark: with each vote and truncation,
 //!                                                            else within a second
 //! ```
@@ -55,7 +55,7 @@ pub(super) struct Shared {
     pub(super) engine: RwLock<Option<Engine>>,
     pub(super) seal: Arc<dyn PayloadSeal>,
     pub(super) watermark_writer: WatermarkWriter,
-    /// The number of jobs that are queued, being written or being synced. It is incremented only under the image's lock.
+    /// The number of jobs that are queued, being written or being synced. It is incremented only under the memory log's lock.
     pub(super) unfinished: AtomicUsize,
     /// The first failure. It is never cleared.
     pub(super) failure: watch::Sender<Option<WalError>>,
@@ -91,8 +91,8 @@ impl Shared {
         outcome.recv().unwrap_or_else(|_| Err(io::Error::other("the log engine has stopped"))).map_err(failed)
     }
 
-    /// Submits a job that is already in the image. A small append that cannot block is written on this thread if no other job is
-    /// in progress; any other job is queued. `image` stays locked until no later job can overtake this one.
+    /// Submits a job that is already in the memory log. A small append that cannot block is written on this thread if no other
+    /// job is in progress; any other job is queued. The memory log stays locked until no later job can overtake this one.
     pub(super) fn submit(self: &Arc<Self>, image: MutexGuard<'_, MemoryLog>, job: Job, queue: mpsc::Permit<'_, Job>) {
         let is_alone = self.unfinished.fetch_add(1, Ordering::Relaxed) == 0;
         let entries = match &job {
@@ -134,7 +134,7 @@ impl Shared {
         let _ = engine.flush(synced);
     }
 
-    /// Completes a group after its sync or a failure: updates the watermark and the image, and calls the callbacks.
+    /// Completes a group after its sync or a failure: updates the watermark and the memory log, and calls the callbacks.
     fn finish(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
         // After a failure, no later sync counts as a success, because earlier data may be lost.
         let outcome = self.check().and(synced).and_then(|mark| {
